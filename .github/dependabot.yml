@@ -8,10 +8,6 @@ updates:
       - dependency-type: all # indirect modules are linked too
     ignore:
       - dependency-name: nhooyr.io/websocket # a test dials with its last release
-      # 9.24 makes the compiler generate 2,900 methods in every package that uses a client, which doubles the
-      # time of a build. Before you accept a later version, compare `time go build -a ./cmd/gateway`.
-      - dependency-name: github.com/redis/go-redis/v9
-        versions: [">= 9.24.0, <= 9.24.1"]
     groups:
       go: {patterns: ["*"]}
   - package-ecosystem: npm

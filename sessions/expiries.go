@@ -71,7 +71,7 @@ func (s *Store) expiries(ctx context.Context, refs []Ref, into []time.Time) (mis
 		}
 	}
 	left := make([]*redis.DurationCmd, len(keys))
-	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) { left[i] = p.PTTL(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) { left[i] = p.PTTL(ctx, keys[i]) })
 	now := time.Now()
 	for i, cmd := range left {
 		switch d, err := cmd.Result(); {

@@ -61,7 +61,7 @@ func (s *Store) sweep(ctx context.Context, users []swept) (removed int, err erro
 		indexes[i] = u.index
 	}
 	read := make([]*redis.StringSliceCmd, len(users))
-	redisx.PipelineEach(ctx, s.rdb, indexes, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, s.rdb, indexes, func(p redisx.Pipeline, i int) {
 		read[i] = p.ZRange(ctx, indexes[i], users[i].rank, users[i].rank+sweepHandles-1)
 	})
 	var sessions []string
@@ -74,7 +74,7 @@ func (s *Store) sweep(ctx context.Context, users []swept) (removed int, err erro
 		}
 	}
 	exist := make([]*redis.IntCmd, len(sessions))
-	redisx.PipelineEach(ctx, s.rdb, sessions, func(p redis.Pipeliner, i int) { exist[i] = p.Exists(ctx, sessions[i]) })
+	redisx.PipelineEach(ctx, s.rdb, sessions, func(p redisx.Pipeline, i int) { exist[i] = p.Exists(ctx, sessions[i]) })
 	for i := range users {
 		for _, h := range users[i].handles {
 			n, err := exist[0].Result()
@@ -91,7 +91,7 @@ func (s *Store) sweep(ctx context.Context, users []swept) (removed int, err erro
 
 func (s *Store) removeDead(ctx context.Context, users []swept, indexes []string) (removed int, err error) {
 	gone := make([]*redis.IntCmd, len(users))
-	redisx.PipelineEach(ctx, s.rdb, indexes, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, s.rdb, indexes, func(p redisx.Pipeline, i int) {
 		if len(users[i].dead) > 0 {
 			gone[i] = p.ZRem(ctx, indexes[i], anys(users[i].dead)...)
 		}

@@ -175,7 +175,7 @@ func (t *TicketStore) readKeys(ctx context.Context) ([]SharedKey, error) {
 	now := time.Now().Unix() / int64(keyPeriod/time.Second)
 	periods := [...]int64{now, now - 1, now + 1}
 	var texts [len(periods)]*redis.StringCmd
-	cmds, _ := t.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, _ := redisx.Pipelined(ctx, t.rdb, func(p redisx.Pipeline) error {
 		for i, period := range periods {
 			name := signingKey(t.keys, period)
 			p.SetNX(ctx, name, random.Hex(32), 4*keyPeriod)
@@ -217,5 +217,5 @@ func (t *TicketStore) readRevoked(ctx context.Context) error {
 func (t *TicketStore) scanRevoked(ctx context.Context, cursor uint64) (entries []string, next uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, t.budget)
 	defer cancel()
-	return t.rdb.ZScan(ctx, revokedKey(t.keys), cursor, "", 1000).Result()
+	return redisx.ZScan(ctx, t.rdb, revokedKey(t.keys), cursor, "", 1000)
 }

@@ -241,7 +241,7 @@ func (q *Queue) forget(ctx context.Context, lane Partition, userID string) error
 func (q *Queue) scanAndForget(ctx context.Context, lane Partition, user string) (done bool, _ error) {
 	done = true
 	for cursor := uint64(0); ; {
-		found, next, err := q.rdb.ZScan(ctx, q.itemsKey(lane), cursor, user+" *", 1000).Result()
+		found, next, err := redisx.ZScan(ctx, q.rdb, q.itemsKey(lane), cursor, user+" *", 1000)
 		for i := 0; i < len(found) && err == nil; i += 2 { // members and scores
 			var removed bool
 			removed, err = q.run(ctx, lane, removeScript, found[i]).Bool()

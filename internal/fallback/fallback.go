@@ -37,8 +37,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/base/recent"
 	"herald/internal/delivery"
 	"herald/internal/delivery/digests"
@@ -156,7 +154,7 @@ const (
 )
 
 // New returns a Fallback. Call Run to send. rdb must not retry.
-func New(rdb redis.UniversalClient, d Deps, o Options) *Fallback {
+func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}

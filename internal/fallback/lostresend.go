@@ -65,7 +65,7 @@ func (f *Fallback) hasMember(ctx context.Context, key, pattern string) (bool, er
 	var cursor uint64
 	for {
 		limited, cancel := context.WithTimeout(ctx, f.budget)
-		found, next, err := f.rdb.ZScan(limited, key, cursor, pattern, 1000).Result()
+		found, next, err := redisx.ZScan(limited, f.rdb, key, cursor, pattern, 1000)
 		cancel()
 		if err != nil {
 			return false, redisx.Unavailable("find a pending resend", err)

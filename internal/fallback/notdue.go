@@ -101,7 +101,7 @@ func (f *Fallback) countWaiting(ctx context.Context, userIDs []string) (int64, e
 	defer cancel()
 
 	sizes := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(ctx, f.rdb, keys, func(p redis.Pipeliner, i int) { sizes[i] = p.ZCard(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, f.rdb, keys, func(p redisx.Pipeline, i int) { sizes[i] = p.ZCard(ctx, keys[i]) })
 
 	for _, size := range sizes {
 		if err := size.Err(); err != nil {

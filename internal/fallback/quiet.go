@@ -53,7 +53,7 @@ func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item, 
 	key := f.postponed[it.Lane].key(it.UserID)
 	now := nowOf(it.Entry)
 	member := fmt.Sprint(ch.Name, " ", it.Rank, " ", it.Added, " ", it.Text)
-	_, err := f.rdb.Pipelined(limited, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(limited, f.rdb, func(p redisx.Pipeline) error {
 		p.ZAddNX(limited, key, redis.Z{Score: float64(now.Add(delivery.LongestWait - overdue).UnixMilli()), Member: member})
 		p.ZIncrBy(limited, key, 1, member) // an alarm that has just released the item must not remove it now
 		redisx.Renew(limited, p, key, delivery.PostponedLife)
@@ -233,7 +233,7 @@ func (p *postponed) wake(ctx context.Context, users []string) (failed []string) 
 	for i, userID := range users {
 		keys[i] = p.key(userID)
 	}
-	redisx.PipelineEach(limited, p.f.rdb, keys, func(pipe redis.Pipeliner, i int) { found[i] = pipe.Exists(limited, keys[i]) })
+	redisx.PipelineEach(limited, p.f.rdb, keys, func(pipe redisx.Pipeline, i int) { found[i] = pipe.Exists(limited, keys[i]) })
 
 	for i, userID := range users {
 		n, err := found[i].Result()

@@ -123,7 +123,7 @@ func (f *Fallback) PendingResends(ctx context.Context, channel string, userIDs [
 
 	fields := map[string]*redis.StringSliceCmd{}
 
-	_, err := f.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, f.rdb, func(p redisx.Pipeline) error {
 		for _, userID := range userIDs {
 			fields[userID] = p.HKeys(ctx, f.resendsKey(userID))
 		}

@@ -94,7 +94,7 @@ func (b *Boxes) acks(ctx context.Context, userID string) (all acks, _ error) {
 	defer cancel()
 	var positions, ranges *redis.MapStringStringCmd
 	var newest *redis.StringCmd
-	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		positions, ranges = p.HGetAll(ctx, b.keys.Acks(userID)), p.HGetAll(ctx, b.keys.Ranges(userID))
 		newest = p.HGet(ctx, b.keys.State(userID), "last")
 		return nil

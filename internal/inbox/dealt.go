@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
 )
@@ -33,12 +31,12 @@ func (b *Boxes) DealtWith(ctx context.Context, questions []Question, enough func
 	for i, q := range questions {
 		open[i] = &inquiry{Question: q, index: i}
 	}
-	for _, round := range []func(*inquiry, context.Context, redis.Pipeliner, Keys) func() bool{(*inquiry).askAcks, (*inquiry).askMarks} {
+	for _, round := range []func(*inquiry, context.Context, redisx.Pipeline, Keys) func() bool{(*inquiry).askAcks, (*inquiry).askMarks} {
 		keys, learn := make([]string, len(open)), make([]func() bool, len(open))
 		for i, q := range open {
 			keys[i] = b.keys.State(q.UserID)
 		}
-		redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { learn[i] = round(open[i], ctx, p, b.keys) })
+		redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { learn[i] = round(open[i], ctx, p, b.keys) })
 		for i, q := range open {
 			ok := learn[i]()
 			dealt[q.index] = ok && (enough(q.index, q.known) || q.removed)
@@ -62,7 +60,7 @@ type inquiry struct {
 }
 
 // askAcks reads the acks and the positions, which decide most questions.
-func (q *inquiry) askAcks(ctx context.Context, p redis.Pipeliner, keys Keys) func() bool {
+func (q *inquiry) askAcks(ctx context.Context, p redisx.Pipeline, keys Keys) func() bool {
 	fields := []string{"last", "read", "seen", q.Field}
 	if q.Field == "" {
 		fields = fields[:3]
@@ -101,7 +99,7 @@ func (q *inquiry) askAcks(ctx context.Context, p redis.Pipeliner, keys Keys) fun
 
 // askMarks reads the notification's mark, and whether it was removed. The read position never moves back,
 // so what it covered before is still covered.
-func (q *inquiry) askMarks(ctx context.Context, p redis.Pipeliner, keys Keys) func() bool {
+func (q *inquiry) askMarks(ctx context.Context, p redisx.Pipeline, keys Keys) func() bool {
 	flags := p.GetRange(ctx, keys.Flags(q.UserID), 0, markBytes-1)
 	removal := p.ZScore(ctx, keys.Changes(q.UserID), "c"+strconv.FormatInt(int64(q.ID), 10))
 	return func() bool {

@@ -25,7 +25,7 @@ func (b *Boxes) Trace(ctx context.Context, userID string) (past, future delayed.
 	now, err := b.rdb.Time(ctx).Result()
 	var log *redis.XMessageSliceCmd
 	var state *redis.SliceCmd
-	redisx.PipelineEach(ctx, b.rdb, []string{b.keys.Log(userID)}, func(p redis.Pipeliner, _ int) {
+	redisx.PipelineEach(ctx, b.rdb, []string{b.keys.Log(userID)}, func(p redisx.Pipeline, _ int) {
 		log = p.XRevRangeN(ctx, b.keys.Log(userID), "+", "-", mostTraced)
 		state = p.HMGet(ctx, b.keys.State(userID), "last", "undone")
 	})

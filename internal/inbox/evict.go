@@ -20,7 +20,7 @@ func (e Evictor) Oldest(ctx context.Context, userIDs []string) ([]int64, error) 
 	defer cancel()
 
 	heads := make([]*redis.XMessageSliceCmd, len(userIDs))
-	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		for i, userID := range userIDs {
 			heads[i] = p.XRangeN(ctx, b.keys.Log(userID), "-", "+", 1)
 		}

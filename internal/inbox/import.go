@@ -192,7 +192,7 @@ func (im *Importer) LogEnds(ctx context.Context, userIDs []string) ([]LogEnd, er
 	}
 
 	replies := make([]*redis.SliceCmd, len(states))
-	redisx.PipelineEach(ctx, im.rdb, states, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, im.rdb, states, func(p redisx.Pipeline, i int) {
 		replies[i] = p.HMGet(ctx, states[i], "last", "undone", "imported")
 	})
 

@@ -107,7 +107,7 @@ func (s *snapshot) loadIndex(ctx context.Context, fresh bool) (index, markLists,
 	var stored, flags *redis.StringCmd
 	var length *redis.IntCmd
 	relabeled := new(redis.StringSliceCmd)
-	cmds, _ := b.rdb.Pipelined(within, func(p redis.Pipeliner) error { // each command has its own error
+	cmds, _ := redisx.Pipelined(within, b.rdb, func(p redisx.Pipeline) error { // each command has its own error
 		length, stored = p.XLen(within, b.keys.Log(userID)), p.Get(within, b.keys.Index(userID))
 		if readsMarks {
 			flags = p.Get(within, b.keys.Flags(userID))

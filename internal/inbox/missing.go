@@ -128,7 +128,7 @@ func (r *traces) read(ctx context.Context) error {
 	var now *redis.TimeCmd
 	var changed *redis.FloatCmd
 	var holes *redis.ZSliceCmd
-	_, err := r.b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, r.b.rdb, func(p redisx.Pipeline) error {
 		now = p.Time(ctx)
 		first = p.XRangeN(ctx, log, "-", "+", 1)
 		next = p.XRangeN(ctx, log, id, "+", 1)
@@ -194,7 +194,7 @@ func (r *traces) remover(ctx context.Context) (Missing, notify.ID, error) {
 	var noted *redis.StringSliceCmd
 	var entry *redis.XMessageSliceCmd
 	var gone *redis.FloatCmd
-	_, err := r.b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, r.b.rdb, func(p redisx.Pipeline) error {
 		noted = p.ZRangeByScore(ctx, r.b.keys.Changes(r.userID), scores(sortRemover, at, at))
 		entry = p.XRange(ctx, r.b.keys.Log(r.userID), by, by)
 		gone = p.ZScore(ctx, r.b.keys.Changes(r.userID), "c"+by) // replaced as well
@@ -289,7 +289,7 @@ func (b *Boxes) Owners(ctx context.Context, id notify.ID, most int) (userIDs []s
 	for _, server := range servers {
 		for cursor := uint64(0); ; {
 			var keys []string
-			keys, cursor, err = server.Scan(ctx, cursor, b.o.Keys.UserKeys()+"log", 1000).Result()
+			keys, cursor, err = redisx.Scan(ctx, server, cursor, b.o.Keys.UserKeys()+"log", 1000)
 			if err == nil {
 				userIDs, err = b.ownersAmong(ctx, server, keys, id, userIDs)
 			}
@@ -310,7 +310,7 @@ func (b *Boxes) ownersAmong(ctx context.Context, server redisx.Commands, keys []
 	}
 	text := strconv.FormatInt(int64(id), 10)
 	entries := make([]*redis.XMessageSliceCmd, len(keys))
-	_, err := server.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, server, func(p redisx.Pipeline) error {
 		for i, key := range keys {
 			entries[i] = p.XRangeN(ctx, key, text, text, 1)
 		}

@@ -69,7 +69,7 @@ var replyBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // sendTrips sends one pipeline, and leaves each error in its command.
 func sendTrips(ctx context.Context, server redisx.Commands, trips []*trip) {
-	p, lent := server.Pipeline(), make([]*bytes.Buffer, len(trips))
+	p, lent := redisx.NewPipeline(server), make([]*bytes.Buffer, len(trips))
 	for i, t := range trips {
 		lent[i] = replyBuffers.Get().(*bytes.Buffer)
 		t.buffer = *lent[i]

@@ -24,7 +24,7 @@ func scores(sort int64, from, upTo notify.ID) *redis.ZRangeBy {
 func (b *Boxes) Remains(ctx context.Context, userID string, id notify.ID, end time.Time) (n Notification, unsure bool, _ error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	p := b.rdb.Pipeline()
+	p := redisx.NewPipeline(b.rdb)
 	hashes := map[string]*redis.MapStringStringCmd{
 		"r": p.HGetAll(ctx, b.keys.Reads(userID)), "a": p.HGetAll(ctx, b.keys.Acks(userID)), "p": p.HGetAll(ctx, b.keys.Ranges(userID)),
 	}

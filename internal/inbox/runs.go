@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
 )
 
 // Redis stores a sorted set compactly while it has at most 128 members of at most 64 bytes. Otherwise each member takes
@@ -59,7 +61,7 @@ func (d *Delivery) complete(runs []string) {
 
 // CountDeliveries queues a command that counts the delivery records of a user's notifications. changes is the user's
 // Keys.Changes.
-func CountDeliveries(ctx context.Context, p redis.Cmdable, changes string) *redis.IntCmd {
+func CountDeliveries(ctx context.Context, p redisx.Commands, changes string) *redis.IntCmd {
 	all := scores(sortReached, 0, 1<<sortBits-1)
 
 	return p.ZCount(ctx, changes, all.Min, all.Max)
@@ -67,7 +69,7 @@ func CountDeliveries(ctx context.Context, p redis.Cmdable, changes string) *redi
 
 // CountHeldEvents queues a command that counts the events that a user's notification groups store, not counting the
 // newest event of each group. changes is the user's Keys.Changes.
-func CountHeldEvents(ctx context.Context, p redis.Cmdable, changes string) *redis.IntCmd {
+func CountHeldEvents(ctx context.Context, p redisx.Commands, changes string) *redis.IntCmd {
 	all := scores(sortEarlier, 0, 1<<sortBits-1)
 
 	return p.ZCount(ctx, changes, all.Min, all.Max)

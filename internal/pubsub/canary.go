@@ -161,7 +161,7 @@ func (b *Bus) write(ctx context.Context, s *Server, tag, name string, examine bo
 	var now *redis.TimeCmd
 	wrote, announced := &redis.StatusCmd{}, &redis.IntCmd{}
 	s.silence.Sent()
-	_, err := s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		now = p.Time(ctx)
 		if tag != "" {
 			wrote = p.Set(ctx, b.canaryKey(tag), "1", canaryTTL)

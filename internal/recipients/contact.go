@@ -117,7 +117,7 @@ func (s *Store) Contact(ctx context.Context, userID string) (Contact, error) {
 func (s *Store) Contacts(ctx context.Context, userIDs []string) ([]Contact, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	replies, p := make([]*redis.MapStringStringCmd, len(userIDs)), s.rdb.Pipeline()
+	replies, p := make([]*redis.MapStringStringCmd, len(userIDs)), redisx.NewPipeline(s.rdb)
 	for i, userID := range userIDs {
 		replies[i] = p.HGetAll(ctx, s.Keys.Contact(userID))
 	}

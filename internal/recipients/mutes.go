@@ -65,7 +65,7 @@ func (s *Store) MutesAmong(ctx context.Context, userID string, resources []notif
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	p := s.rdb.Pipeline()
+	p := redisx.NewPipeline(s.rdb)
 	reply := s.queueMutes(ctx, p, userID, resources)
 	_, _ = p.Exec(ctx) // each command has its own error
 
@@ -73,7 +73,7 @@ func (s *Store) MutesAmong(ctx context.Context, userID string, resources []notif
 }
 
 // queueMutes adds the commands of MutesAmong to a pipeline. Call reply after the pipeline has run, to get the mutes.
-func (s *Store) queueMutes(ctx context.Context, p redis.Pipeliner, userID string, resources []notify.Thing) (reply func() ([]Mute, error)) {
+func (s *Store) queueMutes(ctx context.Context, p redisx.Pipeline, userID string, resources []notify.Thing) (reply func() ([]Mute, error)) {
 	var members []string
 	scores := map[string]*redis.FloatCmd{}
 	for _, t := range resources {

@@ -116,7 +116,7 @@ func (s *Store) tellZoneChanges(ctx context.Context, userIDs ...string) {
 	}
 
 	found := make([]*redis.IntCmd, len(userIDs))
-	redisx.PipelineEach(within, s.rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(within, keys[i]) })
+	redisx.PipelineEach(within, s.rdb, keys, func(p redisx.Pipeline, i int) { found[i] = p.Exists(within, keys[i]) })
 
 	for i, userID := range userIDs {
 		if found[i].Val() == 1 { // after an error, a digest's timer still corrects it if it is early

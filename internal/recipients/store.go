@@ -86,7 +86,7 @@ func (s *Store) Get(ctx context.Context, userID string) (Document, error) {
 // Renew gives an index to those large records of some users that release 0.3.0 has written. It also stores each record
 // with a pause again, because the user's state may lack the note on that pause (see write.lua).
 func (s *Store) Renew(ctx context.Context, userIDs []string) error {
-	heads, p := make([]*redis.StringCmd, len(userIDs)), s.rdb.Pipeline()
+	heads, p := make([]*redis.StringCmd, len(userIDs)), redisx.NewPipeline(s.rdb)
 	for i, userID := range userIDs {
 		heads[i] = p.GetRange(ctx, s.Keys.Record(userID), 0, headBytes-1)
 	}
@@ -126,7 +126,7 @@ func (s *Store) ReadEach(ctx context.Context, userIDs []string) ([]Choice, []err
 
 // readEach also reads what each user has chosen for the notifications with labels[i], unless labels is nil. It lets
 // more, which may be nil, add commands to each pipeline.
-func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notify.Labels, decode func(record string) (Document, error), more func(redis.Pipeliner)) ([]Choice, []error) {
+func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notify.Labels, decode func(record string) (Document, error), more func(redisx.Pipeline)) ([]Choice, []error) {
 	choices := make([]Choice, len(userIDs))
 	errs := make([]error, len(userIDs))
 	keys := make([]string, len(userIDs))
@@ -139,7 +139,7 @@ func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notif
 	defer cancel()
 
 	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
-		p := s.rdb.Pipeline()
+		p := redisx.NewPipeline(s.rdb)
 		reply := s.getEach(ctx, p, keys, indexes)
 		clock := s.queueTime(ctx, p, keys[indexes[0]])
 		narrower := make([]func(*Choice) error, len(indexes))
@@ -170,7 +170,7 @@ func (s *Store) readEach(ctx context.Context, userIDs []string, labels [][]notif
 }
 
 // queueTime queues TIME for the server that has a key.
-func (s *Store) queueTime(ctx context.Context, p redis.Pipeliner, key string) *redis.Cmd {
+func (s *Store) queueTime(ctx context.Context, p redisx.Pipeline, key string) *redis.Cmd {
 	if redisx.Clustered(s.rdb) {
 		return timeScript.Eval(ctx, p, []string{key})
 	}
@@ -180,7 +180,7 @@ func (s *Store) queueTime(ctx context.Context, p redis.Pipeliner, key string) *r
 
 // queueNarrower queues the reads of what a user has chosen for some notifications, beyond the general document. Once
 // p has run, add puts that into a choice. It is nil if there is nothing to read.
-func (s *Store) queueNarrower(ctx context.Context, p redis.Pipeliner, userID string, labels []notify.Labels) (add func(*Choice) error) {
+func (s *Store) queueNarrower(ctx context.Context, p redisx.Pipeline, userID string, labels []notify.Labels) (add func(*Choice) error) {
 	var things []notify.Thing
 	var workspaces []string
 	for _, l := range labels {
@@ -209,7 +209,7 @@ func (s *Store) queueNarrower(ctx context.Context, p redis.Pipeliner, userID str
 }
 
 // getEach queues the reads of some keys. Once p has run, reply returns the record of the nth of indexes.
-func (s *Store) getEach(ctx context.Context, p redis.Pipeliner, keys []string, indexes []int) (reply func(n int) (string, error)) {
+func (s *Store) getEach(ctx context.Context, p redisx.Pipeline, keys []string, indexes []int) (reply func(n int) (string, error)) {
 	if redisx.Clustered(s.rdb) { // where MGET takes only keys of one slot
 		replies := make([]*redis.StringCmd, len(indexes))
 		for n, i := range indexes {

@@ -77,7 +77,7 @@ func (s *Store) Suppress(ctx context.Context, userID, address string, b Bounce) 
 // the contact in the same round trip.
 func (s *Store) ReadUser(ctx context.Context, userID string, withContact bool, labels ...notify.Labels) (Choice, Contact, error) {
 	var reply *redis.MapStringStringCmd
-	choices, errs := s.readEach(ctx, []string{userID}, [][]notify.Labels{labels}, documentOf, func(p redis.Pipeliner) {
+	choices, errs := s.readEach(ctx, []string{userID}, [][]notify.Labels{labels}, documentOf, func(p redisx.Pipeline) {
 		if withContact {
 			reply = p.HGetAll(ctx, s.Keys.Contact(userID))
 		}

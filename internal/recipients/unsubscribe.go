@@ -224,7 +224,7 @@ func (s *Store) storeUndo(ctx context.Context, userID, version string, u undoRec
 	key := undoFamily.Of(s.Keys.Keyspace, userID)
 	text, _ := json.Marshal(u) // strings, numbers and booleans always encode
 
-	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err = redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		p.HSet(ctx, key, token, version+string(text))
 		redisx.Renew(ctx, p, key, undoLife)
 

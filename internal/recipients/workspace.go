@@ -103,7 +103,7 @@ func (s *Store) GetWorkspaces(ctx context.Context, userID string) (map[string]Do
 
 // queueWorkspaces adds a command to a pipeline that reads a user's documents for the given workspaces. Once the
 // pipeline has run, reply returns the documents that exist.
-func (s *Store) queueWorkspaces(ctx context.Context, p redis.Pipeliner, userID string, workspaces []string) (reply func() (map[string]*Document, error)) {
+func (s *Store) queueWorkspaces(ctx context.Context, p redisx.Pipeline, userID string, workspaces []string) (reply func() (map[string]*Document, error)) {
 	if len(workspaces) == 0 {
 		return func() (map[string]*Document, error) { return nil, nil }
 	}

@@ -100,11 +100,18 @@ type Options[V any] struct {
 // reported to them as a *PanicError.
 type Loader[V any] func(ctx context.Context) (V, error)
 
+// commands are the commands that a Cache sends. A field with the client's own type would slow the compiler down in every
+// package that uses a Cache.
+type commands interface {
+	redis.Scripter
+	Get(ctx context.Context, key string) *redis.StringCmd
+}
+
 // Cache is a namespace of values of one type. It is safe for concurrent use. Callers
 // must not modify returned values, which may be shared.
 type Cache[V any] struct {
 	// Static after construction.
-	rdb       redis.Cmdable
+	rdb       commands
 	namespace string
 	o         Options[V]
 	ctx       context.Context // of loads and refreshes; cancelled by Close

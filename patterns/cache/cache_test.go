@@ -295,7 +295,7 @@ func TestAnswersWhatItCannotEncode(t *testing.T) {
 	if v == nil || err != nil {
 		t.Errorf("a value that can't be encoded: %v", err)
 	}
-	if n := strings.rdb.Exists(t.Context(), "lock:{cache:bad:k}", "cache:bad:k").Val(); n != 0 {
+	if n := strings.rdb.(redis.Cmdable).Exists(t.Context(), "lock:{cache:bad:k}", "cache:bad:k").Val(); n != 0 {
 		t.Errorf("%d keys", n)
 	}
 }

@@ -148,7 +148,7 @@ func TestLoadTimeout(t *testing.T) {
 // holdLease takes the lease on k, as a process does that then dies.
 func holdLease(t *testing.T, c *Cache[string], life time.Duration) {
 	t.Helper()
-	if err := c.rdb.Set(t.Context(), "lock:{cache:test:k}", "another's", life).Err(); err != nil {
+	if err := c.rdb.(redis.Cmdable).Set(t.Context(), "lock:{cache:test:k}", "another's", life).Err(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -202,7 +202,7 @@ func TestWaitersWakeUp(t *testing.T) {
 			go func() { got <- crowd(t.Context(), c, 1, s.load) }()
 			await.True(t, "the other waits", func() bool { return c.Stats().Waits == 1 })
 			g.open()
-			await.True(t, "it is stored", func() bool { return c.rdb.Exists(t.Context(), "cache:test:k").Val() == 1 })
+			await.True(t, "it is stored", func() bool { return c.rdb.(redis.Cmdable).Exists(t.Context(), "cache:test:k").Val() == 1 })
 			if wake != nil {
 				wake(c)
 			}
@@ -222,8 +222,8 @@ func makeStale(t *testing.T, c *Cache[string], keys ...string) {
 	for _, k := range keys {
 		want(t, c, k, newSource(always("old", nil)), "old", nil)
 	}
-	stored := c.rdb.Time(t.Context()).Val()
-	await.True(t, "the TTL to end", func() bool { return c.rdb.Time(t.Context()).Val().Sub(stored) >= 2*time.Millisecond })
+	stored := c.rdb.(redis.Cmdable).Time(t.Context()).Val()
+	await.True(t, "the TTL to end", func() bool { return c.rdb.(redis.Cmdable).Time(t.Context()).Val().Sub(stored) >= 2*time.Millisecond })
 }
 
 var alwaysStale = Options[string]{TTL: time.Millisecond, Stale: time.Hour, Lease: patience, Refreshes: 2}

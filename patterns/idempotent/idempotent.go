@@ -80,10 +80,17 @@ type Options struct {
 	Prefix string        // in front of each key; default none
 }
 
+// commands are the commands that a Processor sends. A field with the client's own type would slow the compiler down in
+// every package that uses a Processor.
+type commands interface {
+	redis.Scripter
+	HGet(ctx context.Context, key, field string) *redis.StringCmd
+}
+
 // Processor runs work once per key of a namespace. It is cheap to create and safe for
 // concurrent use.
 type Processor struct {
-	rdb       redis.Cmdable
+	rdb       commands
 	namespace string
 	o         Options
 }

@@ -72,7 +72,7 @@ func (l *Locker) runJob(ctx context.Context, job string, period time.Duration, f
 
 // now returns the median of the nodes' clocks.
 func (l *Locker) now(ctx context.Context) (time.Time, error) {
-	clocks, err := ask(ctx, l, l.o.Budget, func(ctx context.Context, n redis.Cmdable) (int64, error) {
+	clocks, err := ask(ctx, l, l.o.Budget, func(ctx context.Context, n node) (int64, error) {
 		t, err := n.Time(ctx).Result()
 		return t.UnixMicro(), err
 	})
@@ -93,7 +93,7 @@ func date(now time.Time, period time.Duration) string {
 
 // completed asks a quorum, which shares a node with the quorum that stored the marker.
 func (l *Locker) completed(ctx context.Context, marker string) (bool, error) {
-	found, err := ask(ctx, l, l.o.Budget, func(ctx context.Context, n redis.Cmdable) (bool, error) {
+	found, err := ask(ctx, l, l.o.Budget, func(ctx context.Context, n node) (bool, error) {
 		v, err := n.Exists(ctx, marker).Result()
 		return v == 1, err
 	})
@@ -111,7 +111,7 @@ func (h *lease) mark(marker string, life time.Duration) error {
 		return fmt.Errorf("job done but not marked as completed: %w", ErrLost)
 	}
 	token := strconv.FormatInt(int64(h.token), 10)
-	marked, err := ask(context.WithoutCancel(h.ctx), h.l, h.budget, func(ctx context.Context, n redis.Cmdable) (bool, error) {
+	marked, err := ask(context.WithoutCancel(h.ctx), h.l, h.budget, func(ctx context.Context, n node) (bool, error) {
 		// Two steps, because the keys are in two slots of a Redis Cluster. The answer to the first
 		// proves that the run ended under its lock, whatever happens before the second.
 		promised, err := n.Get(ctx, h.l.tokenKey(h.resource)).Result()

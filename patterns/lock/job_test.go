@@ -56,12 +56,12 @@ func run(t *testing.T, l *Locker, calls *atomic.Int32, fail error) (bool, error)
 func markers(t *testing.T, l *Locker) (n int) {
 	t.Helper()
 	for _, node := range l.nodes {
-		keys, err := node.Keys(t.Context(), "cron:*").Result()
+		keys, err := node.(redis.Cmdable).Keys(t.Context(), "cron:*").Result()
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, k := range keys {
-			if left := node.PTTL(t.Context(), k).Val(); left <= day || left > 2*day {
+			if left := node.(redis.Cmdable).PTTL(t.Context(), k).Val(); left <= day || left > 2*day {
 				t.Errorf("%s lives for %v", k, left)
 			}
 			if k != "cron:job:2026-03-31" {
@@ -131,7 +131,7 @@ func TestSlowNodeDoesNotMarkTheJobAsCompleted(t *testing.T) {
 	var calls atomic.Int32
 	ran, err := slow.RunOncePerPeriod(t.Context(), "job", day, func(context.Context, Token) error {
 		for _, n := range slow.nodes { // as if the node had been paused beyond its TTL
-			if err := n.Del(t.Context(), lockKey("cron:job")).Err(); err != nil {
+			if err := n.(redis.Cmdable).Del(t.Context(), lockKey("cron:job")).Err(); err != nil {
 				t.Error(err)
 			}
 		}

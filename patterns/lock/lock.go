@@ -98,7 +98,7 @@ const (
 // has nothing to close; the caller closes the clients.
 type Locker struct {
 	// Static after construction.
-	nodes   []redis.Cmdable
+	nodes   []node
 	quorum  int
 	redsync *redsync.Redsync
 	o       Options
@@ -122,7 +122,7 @@ func New(nodes []redis.UniversalClient, o Options) *Locker {
 		panic("lock: no Redis client")
 	}
 	pools := make([]redsyncredis.Pool, len(nodes))
-	commands := make([]redis.Cmdable, len(nodes))
+	commands := make([]node, len(nodes))
 	for i, n := range nodes {
 		pools[i], commands[i] = goredis.NewPool(n), n
 	}

@@ -361,7 +361,7 @@ func TestFailedReleaseIsLoggedAndExpires(t *testing.T) {
 		t.Errorf("%+v, logged %q", s, log.String())
 	}
 	for i, n := range l.nodes {
-		if left := n.PTTL(t.Context(), lockKey("r")).Val(); left == -1 {
+		if left := n.(redis.Cmdable).PTTL(t.Context(), lockKey("r")).Val(); left == -1 {
 			t.Errorf("node %d keeps the key without expiry", i)
 		}
 	}

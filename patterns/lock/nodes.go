@@ -10,10 +10,20 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+// node has the commands that a Locker sends to one server. A field with the client's own type would slow the compiler
+// down in every package that uses a Locker.
+type node interface {
+	redis.Scripter
+	Exists(ctx context.Context, keys ...string) *redis.IntCmd
+	Get(ctx context.Context, key string) *redis.StringCmd
+	Set(ctx context.Context, key string, value any, expiration time.Duration) *redis.StatusCmd
+	Time(ctx context.Context) *redis.TimeCmd
+}
+
 // ask calls f for all nodes concurrently and returns the successful answers, in any
 // order. If they are fewer than a quorum, the error is ErrUnavailable. It waits for
 // every node, up to budget, so that a write reaches as many nodes as possible.
-func ask[T any](ctx context.Context, l *Locker, budget time.Duration, f func(context.Context, redis.Cmdable) (T, error)) ([]T, error) {
+func ask[T any](ctx context.Context, l *Locker, budget time.Duration, f func(context.Context, node) (T, error)) ([]T, error) {
 	ctx, cancel := context.WithTimeout(ctx, budget)
 	defer cancel()
 	type answer struct {

@@ -65,7 +65,7 @@ func (l *Locker) newToken(ctx context.Context, resource string, budget time.Dura
 		if err != nil {
 			return 0, fmt.Errorf("fencing token: %w", err)
 		}
-		promised, err := ask(ctx, l, budget, func(ctx context.Context, n redis.Cmdable) (bool, error) {
+		promised, err := ask(ctx, l, budget, func(ctx context.Context, n node) (bool, error) {
 			v, err := promiseScript.Run(ctx, n, []string{l.tokenKey(resource)}, int64(t), tokenLife.Milliseconds()).Int()
 			return v == 1, err
 		})
@@ -80,7 +80,7 @@ func (l *Locker) newToken(ctx context.Context, resource string, budget time.Dura
 }
 
 func (l *Locker) nextToken(ctx context.Context, resource string, budget time.Duration) (Token, error) {
-	seen, err := ask(ctx, l, budget, func(ctx context.Context, n redis.Cmdable) ([2]int64, error) {
+	seen, err := ask(ctx, l, budget, func(ctx context.Context, n node) ([2]int64, error) {
 		v, err := lookScript.Run(ctx, n, []string{l.tokenKey(resource)}).Int64Slice()
 		if err == nil && len(v) != 2 {
 			err = fmt.Errorf("unexpected reply %v", v)

@@ -22,8 +22,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 	"herald/sessions"
 )
@@ -93,7 +91,7 @@ type known struct {
 
 // New returns a Store on rdb, which must not retry and must respect contexts
 // (ContextTimeoutEnabled). It does not call Redis.
-func New(rdb redis.UniversalClient, format Format, o Options) *Store {
+func New(rdb redisx.Commands, format Format, o Options) *Store {
 	prefix, path := "session:", "userId"
 	if format == Express {
 		prefix, path = "sess:", "passport.user"

@@ -144,7 +144,7 @@ func (c copier) removeEarlierAttempt(ctx context.Context) error {
 	}
 
 	return c.scan(ctx, c.to, func(keys []string) error {
-		deletions := c.to.Pipeline()
+		deletions := redisx.NewPipeline(c.to)
 		for _, key := range c.ownKeys(keys) {
 			deletions.Unlink(ctx, key)
 		}
@@ -207,14 +207,14 @@ func copyKeys(ctx context.Context, from, to redisx.Commands, keys []string) erro
 	lives := make([]*redis.DurationCmd, len(keys))
 	values := make([]*redis.StringCmd, len(keys))
 
-	reads := from.Pipeline()
+	reads := redisx.NewPipeline(from)
 	for i, key := range keys {
 		lives[i] = reads.PTTL(ctx, key)
 		values[i] = reads.Dump(ctx, key)
 	}
 	_, _ = reads.Exec(ctx) // each command has its own error
 
-	writes := to.Pipeline()
+	writes := redisx.NewPipeline(to)
 	for i, key := range keys {
 		err := cmp.Or(lives[i].Err(), values[i].Err())
 		if err != nil && !errors.Is(err, redis.Nil) {

@@ -101,7 +101,7 @@ func (c copier) countMissing(ctx context.Context) (missing int64, _ error) {
 
 func splitByExistence(ctx context.Context, rdb redisx.Commands, keys []string) (present, absent []string, _ error) {
 	found := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, rdb, keys, func(p redisx.Pipeline, i int) { found[i] = p.Exists(ctx, keys[i]) })
 
 	for i, cmd := range found {
 		if cmd.Err() != nil {

@@ -167,7 +167,7 @@ func (b *Backup) hasNotifications(ctx context.Context, rdb redisx.Commands, upTo
 		defer cancel()
 
 		var replies []*redis.XMessageSliceCmd
-		_, err := rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		_, err := redisx.Pipelined(ctx, rdb, func(p redisx.Pipeline) error {
 			for _, name := range names {
 				if userID, _, ok := keys.CutUserKey(name); ok && name == keys.Log(userID) {
 					replies = append(replies, p.XRangeN(ctx, name, "-", upTo, 1))

@@ -100,7 +100,7 @@ func (s *Sender) taken(ctx context.Context, userID string, list []Subscription) 
 	for i, sub := range list {
 		keys[i] = s.ownerKey(sub.ID())
 	}
-	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) { owners[i] = p.Get(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) { owners[i] = p.Get(ctx, keys[i]) })
 	for i, sub := range list {
 		at, owner := parseOwner(owners[i].Val())
 		taken[i] = owner != userID && follows(at, owner, sub.At, userID)

@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/inbox/history"
 	"herald/internal/net/fetch"
 	"herald/internal/queue/delayed"
@@ -82,7 +80,7 @@ type Sender struct {
 // New returns a Sender. It opens its connections to push services with dial, which must refuse
 // private addresses: users choose where they lead. With HTTPS_PROXY it uses that proxy instead, for
 // public hosts only. rdb must not retry.
-func New(rdb redis.UniversalClient, dial func(ctx context.Context, network, address string) (net.Conn, error), o Options) *Sender {
+func New(rdb redisx.Commands, dial func(ctx context.Context, network, address string) (net.Conn, error), o Options) *Sender {
 	o.Subject = cmp.Or(o.Subject, defaultSubject)
 	o.Lifetime = cmp.Or(o.Lifetime, 90*24*time.Hour)
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)

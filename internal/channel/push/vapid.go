@@ -174,7 +174,7 @@ func (s *Sender) agree(ctx context.Context, known *sharedKey) (Key, error) {
 	}
 	var first *redis.BoolCmd
 	var text *redis.StringCmd
-	cmds, _ := s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, _ := redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		first = p.SetNX(ctx, s.vapidKey(), ours.private, 0)
 		text = p.Get(ctx, s.vapidKey())
 		return nil

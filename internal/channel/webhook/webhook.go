@@ -24,8 +24,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
@@ -134,7 +132,7 @@ type Sender struct {
 }
 
 // New returns a Sender. Call Run to send. rdb must not retry.
-func New(rdb redis.UniversalClient, o Options) *Sender {
+func New(rdb redisx.Commands, o Options) *Sender {
 	if len(o.Events) == 0 {
 		o.Events = []string{Unacked}
 	}

@@ -60,7 +60,7 @@ func (s *Store) CountLive(ctx context.Context, userIDs []string) (total int64, _
 	}
 
 	replies := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.HKeys(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.HKeys(ctx, keys[i]) })
 
 	for i, reply := range replies {
 		fields, err := reply.Result()

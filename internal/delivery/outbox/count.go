@@ -17,7 +17,7 @@ func (b *Outbox) Count(ctx context.Context) (n int64, _ error) {
 	for shard := range keys {
 		keys[shard] = b.allKey(shard)
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { cmds[i] = p.ZCard(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { cmds[i] = p.ZCard(ctx, keys[i]) })
 	for _, cmd := range cmds {
 		if err := cmd.Err(); err != nil {
 			return 0, redisx.Unavailable("count the outbox", err)

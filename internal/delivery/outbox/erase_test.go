@@ -44,13 +44,13 @@ func TestAnEventThatOutlastsAnErasureLeavesNothing(t *testing.T) {
 
 // interrupted calls a function after each HKEYS.
 type interrupted struct {
-	redisx.Commands
+	redis.UniversalClient
 	meanwhile func()
 }
 
 func (r interrupted) HKeys(ctx context.Context, key string) *redis.StringSliceCmd {
 	defer r.meanwhile()
-	return r.Commands.HKeys(ctx, key)
+	return r.UniversalClient.HKeys(ctx, key)
 }
 
 func TestADeadNodesEventThatOutlastsAnErasureIsNotListed(t *testing.T) {

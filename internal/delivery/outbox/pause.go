@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/queue/due"
+	"herald/internal/redis/redisx"
 )
 
 // Limit: A new URL does not end a Retry-After for everyone. The users whose events got that response still wait for
@@ -32,7 +31,7 @@ func (b *Outbox) pauseAll(ctx context.Context, d time.Duration) {
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), b.o.Budget)
 	defer cancel()
-	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		for shard := range due.Shards {
 			p.Eval(ctx, pauseScript.Text, []string{b.pausedKey(shard)}, (d + pauseSlack).Milliseconds())
 		}

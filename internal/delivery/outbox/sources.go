@@ -101,7 +101,7 @@ func (b *Outbox) hasSeveralSources(ctx context.Context) bool {
 	}
 
 	ends := make([]*redis.ZSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) {
 		rank := -int64(i % 2) // the first member or the last
 		ends[i] = p.ZRangeWithScores(ctx, keys[i], rank, rank)
 	})

@@ -54,7 +54,7 @@ func (s store) read(ctx context.Context) (snapshot, error) {
 	var fields *redis.MapStringStringCmd
 	var now *redis.TimeCmd
 
-	redisx.PipelineEach(ctx, s.rdb, []string{s.key}, func(p redis.Pipeliner, _ int) {
+	redisx.PipelineEach(ctx, s.rdb, []string{s.key}, func(p redisx.Pipeline, _ int) {
 		fields = p.HGetAll(ctx, s.key)
 		now = p.Time(ctx)
 	})

@@ -24,7 +24,7 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 			return err
 		}
 
-		err = s.eachResource(ctx, names[0], func(ctx context.Context, p redis.Pipeliner, members, _ string) redis.Cmder {
+		err = s.eachResource(ctx, names[0], func(ctx context.Context, p redisx.Pipeline, members, _ string) redis.Cmder {
 			return p.ZRem(ctx, members, userID)
 		})
 		if err != nil {
@@ -87,7 +87,7 @@ func (s *Store) sweepUser(ctx context.Context, key string, names []string, ended
 		return nil
 	}
 
-	err := s.eachResource(ctx, names, func(ctx context.Context, p redis.Pipeliner, members, workspaces string) redis.Cmder {
+	err := s.eachResource(ctx, names, func(ctx context.Context, p redisx.Pipeline, members, workspaces string) redis.Cmder {
 		p.ZRemRangeByScore(ctx, workspaces, "-inf", ended)
 		return p.ZRemRangeByScore(ctx, members, "-inf", ended)
 	})
@@ -112,7 +112,7 @@ func (s *Store) namesUpTo(ctx context.Context, keys []string, score string) ([][
 	defer cancel()
 
 	replies := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) {
 		replies[i] = p.ZRangeByScore(ctx, keys[i], &redis.ZRangeBy{Min: "-inf", Max: score, Count: resourcesAtOnce})
 	})
 
@@ -129,7 +129,7 @@ func (s *Store) namesUpTo(ctx context.Context, keys []string, score string) ([][
 
 // eachResource calls queue with the keys of each named resource, runs the queued commands, and checks the error of the
 // command that queue returns.
-func (s *Store) eachResource(ctx context.Context, names []string, queue func(ctx context.Context, p redis.Pipeliner, members, workspaces string) redis.Cmder) error {
+func (s *Store) eachResource(ctx context.Context, names []string, queue func(ctx context.Context, p redisx.Pipeline, members, workspaces string) redis.Cmder) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
@@ -140,7 +140,7 @@ func (s *Store) eachResource(ctx context.Context, names []string, queue func(ctx
 	}
 
 	replies := make([]redis.Cmder, len(names))
-	redisx.PipelineEach(ctx, s.rdb, members, func(p redis.Pipeliner, i int) { replies[i] = queue(ctx, p, members[i], workspaces[i]) })
+	redisx.PipelineEach(ctx, s.rdb, members, func(p redisx.Pipeline, i int) { replies[i] = queue(ctx, p, members[i], workspaces[i]) })
 
 	for _, reply := range replies {
 		if err := reply.Err(); err != nil {

@@ -103,7 +103,7 @@ func (s *Store) Members(ctx context.Context, t notify.Thing, ref string) (userID
 	var members []string
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		within, cancel := context.WithTimeout(ctx, s.budget)
-		pairs, next, err := s.rdb.ZScan(within, key, cursor, "", 1000).Result()
+		pairs, next, err := redisx.ZScan(within, s.rdb, key, cursor, "", 1000)
 		cancel()
 		if err != nil {
 			return nil, nil, redisx.Unavailable("find a resource's users", err)
@@ -136,7 +136,7 @@ func (s *Store) Workspaces(ctx context.Context, t notify.Thing) (own, other bool
 	defer cancel()
 
 	members, workspaces, workspace := s.keysOf(Name(t))
-	p := s.rdb.Pipeline()
+	p := redisx.NewPipeline(s.rdb)
 	exists := p.Exists(ctx, members)
 	latest := p.ZRange(ctx, workspaces, -2, -1)
 	if _, err := p.Exec(ctx); err != nil {

@@ -64,7 +64,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 
 	for cursor := uint64(0); s.refreshed.Load() != subscription; {
 		pageCtx, cancel := context.WithTimeout(ctx, s.timeout)
-		entries, next, err := s.rdb.ZScan(pageCtx, recentFamily.Key(s.keys), cursor, "", s.pageSize).Result()
+		entries, next, err := redisx.ZScan(pageCtx, s.rdb, recentFamily.Key(s.keys), cursor, "", s.pageSize)
 		cancel()
 		if err != nil {
 			return redisx.Unavailable("read the recent logouts", err)
@@ -139,7 +139,7 @@ func (s *Store) read(ctx context.Context, userIDs []string) (marks map[string]ti
 	}
 
 	replies := make([]*redis.StringCmd, len(keys))
-	redisx.PipelineEach(ctx, s.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.Get(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.Get(ctx, keys[i]) })
 
 	marks = make(map[string]time.Time, len(userIDs))
 	for i, reply := range replies {

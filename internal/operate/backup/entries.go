@@ -119,7 +119,7 @@ func (e entries) readEnds(ctx context.Context, keys []string) (ends map[string]i
 	defer cancel()
 
 	replies := make([]*redis.DurationCmd, len(keys))
-	redisx.PipelineEach(ctx, e.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.PTTL(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, e.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.PTTL(ctx, keys[i]) })
 
 	ends = map[string]int64{}
 	for i, reply := range replies {
@@ -216,7 +216,7 @@ func (e entries) store(ctx context.Context, records []any) error {
 	defer cancel()
 
 	replies := make([]redis.Cmder, len(keys))
-	redisx.PipelineEach(ctx, e.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, e.rdb, keys, func(p redisx.Pipeline, i int) {
 		r := records[i].(entry)
 		if r.ExpiresAt != 0 && r.ExpiresAt <= now {
 			return
@@ -256,7 +256,7 @@ func (e entries) endOf(r entry, stored, now int64) int64 {
 // time.Duration.
 const maxLife = 100 * 365 * keyschema.Day
 
-func (e entries) add(ctx context.Context, p redis.Pipeliner, key string, r entry) redis.Cmder {
+func (e entries) add(ctx context.Context, p redisx.Pipeline, key string, r entry) redis.Cmder {
 	switch e.family.Type {
 	case keyschema.Hash:
 		return p.HSet(ctx, key, r.Field, r.Value)

@@ -150,7 +150,7 @@ type exporter struct {
 func (e *exporter) scan(ctx context.Context, server redisx.Commands) error {
 	for cursor := uint64(0); ; {
 		step, cancel := context.WithTimeout(ctx, e.o.Budget)
-		keys, next, err := server.Scan(step, cursor, "", batch).Result()
+		keys, next, err := redisx.Scan(step, server, cursor, "", batch)
 		if cancel(); err != nil {
 			return redisx.Unavailable("list keys", err)
 		}
@@ -172,7 +172,7 @@ func (e *exporter) exportKind(ctx context.Context, k kind, keys []string) error 
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { _, ok := k.owner(key); return !ok })
 	types := make([]*redis.StatusCmd, len(keys))
 	step, cancel := context.WithTimeout(ctx, e.o.Budget)
-	redisx.PipelineEach(step, e.rdb, keys, func(p redis.Pipeliner, i int) { types[i] = p.Type(step, keys[i]) })
+	redisx.PipelineEach(step, e.rdb, keys, func(p redisx.Pipeline, i int) { types[i] = p.Type(step, keys[i]) })
 	cancel()
 	var owners []string
 	keyOf := map[string]string{}

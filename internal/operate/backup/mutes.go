@@ -73,7 +73,7 @@ func (m mutes) store(ctx context.Context, records []any) error {
 	defer cancel()
 
 	counts := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(within, m.rdb, keys, func(p redis.Pipeliner, i int) { counts[i] = p.ZCard(within, keys[i]) })
+	redisx.PipelineEach(within, m.rdb, keys, func(p redisx.Pipeline, i int) { counts[i] = p.ZCard(within, keys[i]) })
 
 	for i, userID := range userIDs {
 		if err := counts[i].Err(); err != nil {

@@ -49,7 +49,7 @@ func (b *Backup) registeredWorkspaces() kind {
 			defer cancel()
 
 			replies := make([]*redis.StringCmd, len(keys))
-			redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.Get(ctx, keys[i]) })
+			redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.Get(ctx, keys[i]) })
 
 			for i, id := range ids {
 				text, err := replies[i].Bytes()
@@ -174,7 +174,7 @@ func (b *Backup) clearOptIns(ctx context.Context, store *recipients.Store, userI
 	defer cancel()
 
 	replies := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(within, b.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.HKeys(within, keys[i]) })
+	redisx.PipelineEach(within, b.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.HKeys(within, keys[i]) })
 
 	for i, userID := range userIDs {
 		names, err := replies[i].Result()

@@ -183,7 +183,7 @@ func (j *Journal) list(ctx context.Context, channel string, failures []Failure) 
 		entries = append(entries, redis.Z{Member: f.cursor() + "\t" + string(text)})
 	}
 	key, missed := j.failuresKey(channel), j.missedKey(channel)
-	_, err := j.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, j.rdb, func(p redisx.Pipeline) error {
 		p.ZAddGT(ctx, missed, users...)
 		redisx.Renew(ctx, p, missed, j.life())
 		p.ZRemRangeByRank(ctx, missed, 0, -2*failuresKept-1)
@@ -192,7 +192,7 @@ func (j *Journal) list(ctx context.Context, channel string, failures []Failure) 
 	if err != nil {
 		return err
 	}
-	_, err = j.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err = redisx.Pipelined(ctx, j.rdb, func(p redisx.Pipeline) error {
 		p.ZAdd(ctx, key, entries...)
 		redisx.Renew(ctx, p, key, j.retention())
 		p.ZRemRangeByRank(ctx, key, 0, -failuresKept-1)
@@ -217,7 +217,7 @@ func (j *Journal) listed(ctx context.Context, channels []string) ([][]string, er
 	keys := j.failuresKeys(channels)
 	bounds := redis.ZRangeBy{Min: "[" + j.oldestCursor(), Max: "+"}
 	replies := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.ZRevRangeByLex(ctx, keys[i], &bounds) })
+	redisx.PipelineEach(ctx, j.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.ZRevRangeByLex(ctx, keys[i], &bounds) })
 
 	lists := make([][]string, len(keys))
 	seen := map[string]bool{}
@@ -301,7 +301,7 @@ func (j *Journal) unlist(ctx context.Context, userID string) (channels []string,
 
 	all, user := append(via.Names(), unknown...), shortHash(userID)
 	found := make([]*redis.FloatCmd, len(all))
-	redisx.PipelineEach(ctx, j.rdb, j.failuresKeys(all), func(p redis.Pipeliner, i int) { found[i] = p.ZScore(ctx, j.missedKey(all[i]), user) })
+	redisx.PipelineEach(ctx, j.rdb, j.failuresKeys(all), func(p redisx.Pipeline, i int) { found[i] = p.ZScore(ctx, j.missedKey(all[i]), user) })
 	for i, channel := range all {
 		if err := found[i].Err(); errors.Is(err, redis.Nil) {
 			continue

@@ -308,7 +308,7 @@ func (j *Journal) write(users []string, lines map[string][]any) (anyWritten bool
 	for i, userID := range users {
 		keys[i] = j.key(userID)
 	}
-	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, j.rdb, keys, func(p redisx.Pipeline, i int) {
 		pushed[i] = p.RPush(ctx, keys[i], lines[users[i]]...)
 		redisx.Renew(ctx, p, keys[i], j.life())
 		if slices.ContainsFunc(lines[users[i]], ofMessage) {
@@ -363,7 +363,7 @@ func (j *Journal) trim(ctx context.Context, lengths map[string]int64) {
 	}
 
 	oldest := make([]*redis.StringCmd, len(users))
-	redisx.PipelineEach(ctx, j.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, j.rdb, keys, func(p redisx.Pipeline, i int) {
 		if lengths[users[i]] > journalLength {
 			p.LTrim(ctx, keys[i], -journalLength, -1)
 		}

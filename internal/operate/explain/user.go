@@ -180,7 +180,7 @@ func (e *Explainer) hasKeys(ctx context.Context, userID string) (bool, error) {
 
 	// One by one, because the slot may be migrating.
 	replies := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(ctx, e.Redis, keys, func(p redis.Pipeliner, i int) { replies[i] = p.Exists(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, e.Redis, keys, func(p redisx.Pipeline, i int) { replies[i] = p.Exists(ctx, keys[i]) })
 
 	for _, reply := range replies {
 		if err := reply.Err(); err != nil {

@@ -115,18 +115,18 @@ func (e *Exporter) scanPage(ctx context.Context, keyType keyschema.Type, key str
 	var words []string
 	switch keyType {
 	case keyschema.Hash:
-		words, next, err = e.d.Redis.HScan(ctx, key, cursor, "", hashPage).Result()
+		words, next, err = redisx.HScan(ctx, e.d.Redis, key, cursor, "", hashPage)
 		for pair := range slices.Chunk(words, 2) {
 			page = append(page, keyschema.Entry{Name: pair[0], Value: pair[1]})
 		}
 	case keyschema.ZSet:
-		words, next, err = e.d.Redis.ZScan(ctx, key, cursor, "", pageSize).Result()
+		words, next, err = redisx.ZScan(ctx, e.d.Redis, key, cursor, "", pageSize)
 		for pair := range slices.Chunk(words, 2) {
 			score, _ := strconv.ParseFloat(pair[1], 64) // cannot fail, because Redis has formatted it
 			page = append(page, keyschema.Entry{Name: pair[0], Score: score})
 		}
 	default:
-		words, next, err = e.d.Redis.SScan(ctx, key, cursor, "", pageSize).Result()
+		words, next, err = redisx.SScan(ctx, e.d.Redis, key, cursor, "", pageSize)
 		for _, member := range words {
 			page = append(page, keyschema.Entry{Name: member})
 		}

@@ -122,7 +122,7 @@ func (d Deps) usersIn(ctx context.Context, keys []string) (userIDs []string, _ e
 	// Send a separate EXISTS for each key, because Redis can reject a command with several keys while their Cluster
 	// slot is migrating.
 	exist := make([][]*redis.IntCmd, len(doubtful))
-	redisx.PipelineEach(ctx, d.Redis, slots, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, d.Redis, slots, func(p redisx.Pipeline, i int) {
 		for _, key := range earlier[i] {
 			exist[i] = append(exist[i], p.Exists(ctx, key))
 		}

@@ -94,7 +94,7 @@ func sampleHistory(ctx context.Context, primary redisx.Commands, space redisx.Ke
 	var sample keySample
 	scanned := 0
 
-	keys := primary.Scan(ctx, 0, "", 1000).Iterator()
+	keys := primary.(redis.Cmdable).Scan(ctx, 0, "", 1000).Iterator()
 	for key := range keys.Vals(ctx) {
 		scanned++
 		if _, name, ok := space.CutUserKey(key); ok && name == "log" {
@@ -151,7 +151,7 @@ func measureLogs(ctx context.Context, primary redisx.Commands, keys []string, si
 	frames := int64(min(sampleFrames, sampleLogs/max(1, len(keys))))
 
 	var all []replies
-	_, err := primary.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, primary, func(p redisx.Pipeline) error {
 		for _, key := range keys {
 			user := strings.TrimSuffix(key, "log")
 			all = append(all, replies{

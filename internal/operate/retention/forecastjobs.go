@@ -22,7 +22,7 @@ func jobGrowth(ctx context.Context, primary redisx.Commands, keys []string, now 
 	}
 
 	var records []*redis.SliceCmd
-	_, err := primary.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, primary, func(p redisx.Pipeline) error {
 		for _, key := range keys[:min(len(keys), sampleJobs)] {
 			records = append(records, p.HMGet(ctx, key, "begun", "group"))
 		}

@@ -179,7 +179,7 @@ func (s Store) readLogs(ctx context.Context, userIDs []string, visit func(logInf
 		old    *redis.XMessageSliceCmd
 	}, len(userIDs))
 
-	cmds, err := s.Redis.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, err := redisx.Pipelined(ctx, s.Redis, func(p redisx.Pipeline) error {
 		for i, userID := range userIDs {
 			replies[i].last = p.HGet(ctx, keys.State(userID), "last")
 			replies[i].ttl = p.PTTL(ctx, keys.Log(userID))

@@ -52,7 +52,7 @@ func (b *Broadcasts) listBadge(ctx context.Context, userID string, counted []*re
 	within, cancel := b.budget(ctx)
 	defer cancel()
 
-	_, err := b.rdb.Pipelined(within, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(within, b.rdb, func(p redisx.Pipeline) error {
 		for _, r := range counted {
 			p.ZAdd(within, b.badgesKey(r.id), redis.Z{Member: userID})
 			p.PExpireAt(within, b.badgesKey(r.id), time.UnixMilli(r.begun+r.lasts))
@@ -74,7 +74,7 @@ func (b *Broadcasts) unlistBadge(ctx context.Context, userID string) error {
 
 	ids, err := b.rdb.ZRange(ctx, b.liveKey(), 0, -1).Result()
 	if len(ids) > 0 {
-		_, err = b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		_, err = redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 			for _, id := range ids {
 				p.ZRem(ctx, b.badgesKey(id), userID)
 			}

@@ -82,7 +82,7 @@ func (b *Broadcasts) withoutNewer(ctx context.Context, r *record, users []string
 	for i, user := range users {
 		keys[i] = inbox.Keys{Keyspace: b.o.Keys}.Changes(user)
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) {
 		newest[i] = p.ZScore(ctx, keys[i], inbox.CollapseMember(r.draft.CollapseKey))
 		copies[i] = p.ZRangeWithScores(ctx, b.announcedKey(users[i]), 0, -1)
 	})
@@ -113,7 +113,7 @@ func (b *Broadcasts) readAnnounced(ctx context.Context, users []string) (have []
 	for i, user := range users {
 		keys[i] = b.announcedKey(user)
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { cmds[i] = p.ZRangeWithScores(ctx, keys[i], 0, -1) })
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { cmds[i] = p.ZRangeWithScores(ctx, keys[i], 0, -1) })
 	have = make([]map[string]announced, len(users))
 	for i, cmd := range cmds {
 		if err := cmd.Err(); err != nil {
@@ -206,7 +206,7 @@ func (b *Broadcasts) noteRevisions(ctx context.Context, list []revision) error {
 	for i, c := range list {
 		keys[i] = b.announcedKey(c.userID)
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) {
 		c := list[i]
 		cmds[2*i] = p.ZAdd(ctx, keys[i], redis.Z{Score: float64(c.id), Member: c.of.id + "." + strconv.FormatInt(c.of.rev, 10)})
 		cmds[2*i+1] = redisx.Renew(ctx, p, keys[i], b.retention()+time.Hour)

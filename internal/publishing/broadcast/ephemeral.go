@@ -146,7 +146,7 @@ func (b *Broadcasts) usersIn(ctx context.Context, users, keys []string) (members
 	cmds := make([]*redis.Cmd, len(keys))
 	for some := range slices.Chunk(users, max(smallTopic, pageSize/len(keys))) {
 		within, cancel := b.budget(ctx)
-		redisx.PipelineEach(within, b.rdb, keys, func(p redis.Pipeliner, i int) {
+		redisx.PipelineEach(within, b.rdb, keys, func(p redisx.Pipeline, i int) {
 			args := append(make([]any, 0, 2+len(some)), "zmscore", keys[i])
 			for n := range some {
 				args = append(args, &some[n])

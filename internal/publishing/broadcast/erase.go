@@ -80,7 +80,7 @@ func (b *Broadcasts) leaveExceptsOf(ctx context.Context, userID string, ids []st
 	for i, id := range ids {
 		keys[i] = b.jobKey(id)
 	}
-	redisx.PipelineEach(within, b.rdb, keys, func(p redis.Pipeliner, i int) { audiences[i] = p.HGet(within, keys[i], "audience") })
+	redisx.PipelineEach(within, b.rdb, keys, func(p redisx.Pipeline, i int) { audiences[i] = p.HGet(within, keys[i], "audience") })
 	var calls []redisx.Call
 	announced := false
 	for i, stored := range audiences {

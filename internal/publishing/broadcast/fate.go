@@ -150,7 +150,7 @@ func (b *Broadcasts) scores(ctx context.Context, lookups []lookup) ([]*float64, 
 	for i, l := range lookups {
 		keys[i] = l.key
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { cmds[i] = p.ZScore(ctx, keys[i], lookups[i].member) })
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { cmds[i] = p.ZScore(ctx, keys[i], lookups[i].member) })
 	scores := make([]*float64, len(lookups))
 	for i, cmd := range cmds {
 		if score, err := cmd.Result(); err == nil {

@@ -80,7 +80,7 @@ func (b *Broadcasts) commonLine(ctx context.Context, names []string) (ids []stri
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
-	p := b.rdb.Pipeline()
+	p := redisx.NewPipeline(b.rdb)
 	lines := make([]*redis.StringSliceCmd, len(names))
 	for i, topic := range names {
 		lines[i] = p.ZRangeByLex(ctx, b.linesKey(), &redis.ZRangeBy{Min: topics.After(topic), Max: "(" + topic + "\v", Count: 1 + maxFollowers})

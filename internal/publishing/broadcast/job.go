@@ -400,7 +400,7 @@ func (j *job) fix(ctx context.Context, users []string, left int64) error {
 	for i, user := range users {
 		keys[i] = j.b.copiesKey(user)
 	}
-	redisx.PipelineEach(within, j.b.rdb, keys, func(p redis.Pipeliner, i int) { scores[i] = p.ZScore(within, keys[i], j.id) })
+	redisx.PipelineEach(within, j.b.rdb, keys, func(p redisx.Pipeline, i int) { scores[i] = p.ZScore(within, keys[i], j.id) })
 	var list []revision
 	for i, score := range scores {
 		if err := score.Err(); err != nil && !errors.Is(err, redis.Nil) && !foreign(err) {

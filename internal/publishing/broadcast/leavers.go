@@ -116,7 +116,7 @@ func (w *withdrawal) recall(ctx context.Context, users []string) error {
 	for i, user := range users {
 		keys[i] = w.b.copiesKey(user)
 	}
-	redisx.PipelineEach(within, w.b.rdb, keys, func(p redis.Pipeliner, i int) { copies[i] = p.ZRangeWithScores(within, keys[i], 0, -1) })
+	redisx.PipelineEach(within, w.b.rdb, keys, func(p redisx.Pipeline, i int) { copies[i] = p.ZRangeWithScores(within, keys[i], 0, -1) })
 	for i, user := range users {
 		if err := copies[i].Err(); err != nil && !foreign(err) {
 			return redisx.Unavailable("find a user's copies", err)

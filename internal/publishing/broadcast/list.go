@@ -24,7 +24,7 @@ func (b *Broadcasts) All(ctx context.Context, before string, most int) (list []S
 	within, cancel := b.budget(ctx)
 	defer cancel()
 	var open, live *redis.StringSliceCmd // read before the finished ones, so that a job which ends meanwhile is listed
-	if _, err := b.rdb.Pipelined(within, func(p redis.Pipeliner) error {
+	if _, err := redisx.Pipelined(within, b.rdb, func(p redisx.Pipeline) error {
 		open, live = p.ZRange(within, b.openKey(), 0, -1), p.ZRange(within, b.liveKey(), 0, -1)
 		return nil
 	}); err != nil {
@@ -157,7 +157,7 @@ func (b *Broadcasts) listFinished(ctx context.Context, ids []string) error {
 	for i, id := range ids {
 		members[i].Member = id
 	}
-	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		p.ZAdd(ctx, b.finishedKey(), members...)
 		p.ZRemRangeByRank(ctx, b.finishedKey(), 0, -maxFinished-1)
 		redisx.Renew(ctx, p, b.finishedKey(), b.retention()+time.Hour)

@@ -74,7 +74,7 @@ func (m *memberReader) fill(ctx context.Context, most int) error {
 	ctx, cancel := m.b.budget(ctx)
 	defer cancel()
 	pages := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, m.b.rdb, keys, func(p redis.Pipeliner, n int) {
+	redisx.PipelineEach(ctx, m.b.rdb, keys, func(p redisx.Pipeline, n int) {
 		last := m.after
 		if users := ahead[short[n]].users; len(users) > 0 {
 			last = users[len(users)-1]
@@ -99,7 +99,7 @@ func (m *memberReader) fill(ctx context.Context, most int) error {
 // After an error they are lower bounds.
 func (m *memberReader) measure(ctx context.Context) {
 	sizes := make([]*redis.IntCmd, len(m.keys))
-	redisx.PipelineEach(ctx, m.b.rdb, m.keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, m.b.rdb, m.keys, func(p redisx.Pipeline, i int) {
 		if !m.ahead[i].ended {
 			sizes[i] = p.ZCard(ctx, m.keys[i])
 		}

@@ -119,7 +119,7 @@ func (b *Broadcasts) abortTransfers(ctx context.Context, to func(id string) plac
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
-	p := b.rdb.Pipeline()
+	p := redisx.NewPipeline(b.rdb)
 	for _, id := range ids {
 		p.Del(ctx, to(id).moving())
 	}

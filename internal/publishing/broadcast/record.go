@@ -152,7 +152,7 @@ func (b *Broadcasts) readAt(ctx context.Context, at func(id string) place, names
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 	cmds := make([]*redis.SliceCmd, len(ids))
-	if _, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	if _, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		for i, id := range ids {
 			cmds[i] = p.HMGet(ctx, at(id).record(), names...)
 		}

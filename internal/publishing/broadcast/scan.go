@@ -33,7 +33,7 @@ func (s *jobScan) step(ctx context.Context, b *Broadcasts, f func(ids []string) 
 	defer cancel()
 
 	pattern := b.jobKey(strings.Repeat("?", idLength))
-	keys, cursor, err := redisx.Primary(within, b.rdb, b.dueKey()).Scan(within, s.cursor, pattern, scanStep).Result()
+	keys, cursor, err := redisx.Scan(within, redisx.Primary(within, b.rdb, b.dueKey()), s.cursor, pattern, scanStep)
 	if err != nil {
 		return err
 	}

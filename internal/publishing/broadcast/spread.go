@@ -143,7 +143,7 @@ func (b *Broadcasts) planMoves(ctx context.Context, ids []string, at int64, repl
 		members[i] = redis.Z{Score: float64(at), Member: id}
 	}
 
-	cmds, _ := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // Insist checks the errors below
+	cmds, _ := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error { // Insist checks the errors below
 		p.ZAddArgs(ctx, b.leavingKey(), redis.ZAddArgs{NX: !replace, Members: members})
 		redisx.Renew(ctx, p, b.leavingKey(), b.retention()+time.Hour)
 		return nil

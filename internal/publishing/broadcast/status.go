@@ -148,7 +148,7 @@ func (b *Broadcasts) oldest(ctx context.Context, most int) ([]string, error) {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 	var begun, scheduled *redis.StringSliceCmd
-	if _, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	if _, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		begun = p.ZRangeByScore(ctx, b.openKey(), &redis.ZRangeBy{Min: "1", Max: "+inf", Count: int64(most)})
 		scheduled = p.ZRangeByScore(ctx, b.openKey(), &redis.ZRangeBy{Min: "0", Max: "0", Count: int64(most)})
 		return nil

@@ -36,7 +36,7 @@ func (b *Broadcasts) topicWarnings(ctx context.Context, d *notify.Draft, to *not
 	for i, topic := range to.Topics {
 		keys[i] = b.topics.Members(topic)
 	}
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { sizes[i] = p.ZCard(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { sizes[i] = p.ZCard(ctx, keys[i]) })
 	var empty []string
 	var largest int64
 	for i, size := range sizes {

@@ -82,7 +82,7 @@ func (b *Broker) Recorded(ctx context.Context, idem Idempotency, userIDs ...stri
 	}
 
 	records := make([]*redis.MapStringStringCmd, len(keys))
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { records[i] = p.HGetAll(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { records[i] = p.HGetAll(ctx, keys[i]) })
 
 	for i, cmd := range records {
 		r := record(cmd.Val())
@@ -160,7 +160,7 @@ func (b *Broker) claim(ctx context.Context, idem Idempotency) (earlier record, o
 	}
 
 	var fields *redis.MapStringStringCmd
-	_, _ = b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, _ = redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		fields = p.HGetAll(ctx, one.key)
 		redisx.Renew(ctx, p, one.key, b.o.IdempotencyTTL) // a retry renews the users' records too
 		return nil
@@ -180,7 +180,7 @@ func (s *shard) bindAll(ctx context.Context, batch []*binding) {
 func (b *Broker) bindOn(ctx context.Context, rdb redisx.Commands, batch ...*binding) error {
 	hasNX := !b.lacksExpireNX.Load()
 
-	cmds, err := rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, err := redisx.Pipelined(ctx, rdb, func(p redisx.Pipeline) error {
 		for _, one := range batch {
 			one.first = p.HSetNX(ctx, one.key, "print", one.print)
 			if hasNX {
@@ -197,7 +197,7 @@ func (b *Broker) bindOn(ctx context.Context, rdb redisx.Commands, batch ...*bind
 
 	b.lacksExpireNX.Store(true)
 
-	_, err = rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err = redisx.Pipelined(ctx, rdb, func(p redisx.Pipeline) error {
 		for _, one := range batch {
 			redisx.Renew(ctx, p, one.key, b.o.IdempotencyTTL)
 		}

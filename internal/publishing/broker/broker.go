@@ -120,7 +120,7 @@ type Broker struct {
 
 // New returns a broker on rdb, which must never retry (MaxRetries -1) and must respect
 // contexts' deadlines (ContextTimeoutEnabled); see redisx.Configure and redisx.NewCluster.
-func New(rdb redis.UniversalClient, o Options) *Broker {
+func New(rdb redisx.Commands, o Options) *Broker {
 	if o.Budget == 0 {
 		o.Budget = 400 * time.Millisecond
 	}

@@ -165,7 +165,7 @@ func (b *Broker) DropNeedless(ctx context.Context, entries []delayed.Entry, refe
 	}
 	ctx, cancel := b.budget(context.WithoutCancel(ctx)) // the entries end, so nothing would drop them later
 	defer cancel()
-	redisx.PipelineEach(ctx, b.rdb, keys, func(p redis.Pipeliner, i int) { p.HDel(ctx, keys[i], fields[i]) }) // errors: see DropFallback
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { p.HDel(ctx, keys[i], fields[i]) }) // errors: see DropFallback
 	return dropped
 }
 

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 )
 
@@ -82,7 +80,7 @@ func (b *Broker) adopt(ctx context.Context, idem Idempotency, whole record, user
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
-	cmds, _ := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // Insist returns the first error
+	cmds, _ := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error { // Insist returns the first error
 		for user, part := range parts {
 			key := b.RecordKey(idem, user)
 			p.HSet(ctx, key, map[string]string(part))

@@ -123,7 +123,7 @@ func (b *Broker) longestInherited(ctx context.Context, keys []string) (longest t
 	fields := make([]*redis.SliceCmd, len(keys))
 	lives := make([]*redis.DurationCmd, len(keys))
 
-	_, err := b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error {
 		for i, key := range keys {
 			fields[i] = p.HMGet(ctx, key, answerField, broadcastField)
 			lives[i] = p.PTTL(ctx, key)

@@ -6,6 +6,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/notify"
+	"herald/internal/redis/redisx"
 )
 
 // Unknown is the newest id of a user for whom Redis gave no answer.
@@ -24,7 +25,7 @@ func (b *Broker) positions(ctx context.Context, userIDs []string) []position {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 	cmds := make([]*redis.SliceCmd, len(userIDs))
-	_, _ = b.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // each command has its own error
+	_, _ = redisx.Pipelined(ctx, b.rdb, func(p redisx.Pipeline) error { // each command has its own error
 		for i, id := range userIDs {
 			if !b.doubtful(ctx, id) {
 				cmds[i] = p.HMGet(ctx, b.stateKey(id), "last", "changed", "readAt", "seenAt", "chosenAt")

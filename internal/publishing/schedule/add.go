@@ -335,8 +335,8 @@ func (s *Scheduler) store(ctx context.Context, a *adding, ids []string, deadline
 // undo removes what a request that failed has left. Of an entry in Redis that does not answer,
 // nothing is known, and it may be delivered.
 func (s *Scheduler) undo(ctx context.Context, a *adding, ids []string) {
-	redisx.PipelineEach(ctx, s.rdb, a.hashes, func(p redis.Pipeliner, i int) { p.HDel(ctx, a.hashes[i], ids[i]) })
-	redisx.PipelineEach(ctx, s.rdb, a.dues, func(p redis.Pipeliner, i int) { p.ZRem(ctx, a.dues[i], ids[i]) })
+	redisx.PipelineEach(ctx, s.rdb, a.hashes, func(p redisx.Pipeline, i int) { p.HDel(ctx, a.hashes[i], ids[i]) })
+	redisx.PipelineEach(ctx, s.rdb, a.dues, func(p redisx.Pipeline, i int) { p.ZRem(ctx, a.dues[i], ids[i]) })
 }
 
 // record records the ids of a request, or with none reads them. It returns those that count, none
@@ -384,7 +384,7 @@ func (s *Scheduler) advance(ctx context.Context, list []Placed, deadline int64) 
 // reschedule changes when ids are due. An id that is gone stays gone.
 func (s *Scheduler) reschedule(ctx context.Context, list []Placed, at func(Placed) int64) {
 	dues := s.duesOf(ctx, list)
-	redisx.PipelineEach(ctx, s.rdb, dues, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, s.rdb, dues, func(p redisx.Pipeline, i int) {
 		p.ZAddXX(ctx, dues[i], redis.Z{Score: float64(at(list[i])), Member: list[i].ID})
 	})
 }

@@ -3,8 +3,6 @@ package schedule
 import (
 	"context"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/queue/due"
 	"herald/internal/redis/redisx"
 )
@@ -65,5 +63,5 @@ func (s *Scheduler) removeID(ctx context.Context, userID, id string) {
 		}
 	}
 
-	redisx.PipelineEach(ctx, s.rdb, others, func(p redis.Pipeliner, i int) { p.ZRem(ctx, others[i], id) })
+	redisx.PipelineEach(ctx, s.rdb, others, func(p redisx.Pipeline, i int) { p.ZRem(ctx, others[i], id) })
 }

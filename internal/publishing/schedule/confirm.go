@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 )
 
@@ -87,7 +85,7 @@ func (s *Scheduler) settle(ctx context.Context, list []Placed, keep bool) (remov
 	removed = len(gone)
 	list = slices.DeleteFunc(slices.Clone(list), func(p Placed) bool { return !slices.Contains(gone, p.ID) })
 	dues := s.duesOf(ctx, list)
-	redisx.PipelineEach(ctx, s.rdb, dues, func(p redis.Pipeliner, i int) { p.ZRem(ctx, dues[i], list[i].ID) })
+	redisx.PipelineEach(ctx, s.rdb, dues, func(p redisx.Pipeline, i int) { p.ZRem(ctx, dues[i], list[i].ID) })
 	return removed, failed
 }
 

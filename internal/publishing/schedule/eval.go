@@ -79,7 +79,7 @@ func (s *Scheduler) evalAndWait(ctx context.Context, script *redisx.Script, call
 	waits := make([]error, len(calls))
 	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
 		var wait *redis.Cmd
-		_, _ = redisx.Primary(ctx, s.rdb, keys[indexes[0]]).Pipelined(ctx, func(p redis.Pipeliner) error {
+		_, _ = redisx.Pipelined(ctx, redisx.Primary(ctx, s.rdb, keys[indexes[0]]), func(p redisx.Pipeline) error {
 			for _, i := range indexes {
 				answers[i] = script.Eval(ctx, p, calls[i].Keys, calls[i].Args...)
 			}

@@ -63,7 +63,7 @@ func (s *Scheduler) read(ctx context.Context, entries []Entry) ([]*redis.StringC
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
 	lengths, texts := make([]*redis.Cmd, len(entries)), make([]*redis.StringCmd, len(entries))
-	_, err := s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		for i, e := range entries {
 			lengths[i] = p.Do(ctx, "HSTRLEN", s.userKey(e.Draft.UserID), e.ID)
 		}
@@ -78,7 +78,7 @@ func (s *Scheduler) read(ctx context.Context, entries []Entry) ([]*redis.StringC
 		length, _ := lengths[n].Int64()
 		sum += length
 	}
-	_, err = s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { // an empty pipeline sends nothing
+	_, err = redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error { // an empty pipeline sends nothing
 		for i, e := range entries[1:n] {
 			texts[1+i] = p.HGet(ctx, s.userKey(e.Draft.UserID), e.ID)
 		}

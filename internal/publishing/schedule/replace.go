@@ -69,7 +69,7 @@ func (s *Scheduler) removeReplaced(ctx context.Context, values []string) {
 
 	dues := s.duesOf(ctx, replaced)
 	removals := make([]*redis.IntCmd, len(ids))
-	redisx.PipelineEach(ctx, s.rdb, dues, func(p redis.Pipeliner, i int) { removals[i] = p.ZRem(ctx, dues[i], ids[i]) })
+	redisx.PipelineEach(ctx, s.rdb, dues, func(p redisx.Pipeline, i int) { removals[i] = p.ZRem(ctx, dues[i], ids[i]) })
 
 	for i, removal := range removals {
 		if removal.Err() == nil && removal.Val() == 0 {
@@ -118,7 +118,7 @@ func (s *Scheduler) AnyRemoved(ctx context.Context, ids []string) bool {
 	}
 
 	lookups := make([]*redis.BoolCmd, len(ids))
-	redisx.PipelineEach(ctx, s.rdb, hashes, func(p redis.Pipeliner, i int) { lookups[i] = p.HExists(ctx, hashes[i], ids[i]) })
+	redisx.PipelineEach(ctx, s.rdb, hashes, func(p redisx.Pipeline, i int) { lookups[i] = p.HExists(ctx, hashes[i], ids[i]) })
 
 	now, err := s.rdb.Time(ctx).Result()
 	if err != nil {

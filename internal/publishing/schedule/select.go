@@ -55,7 +55,7 @@ func (s *Scheduler) countSchedules(ctx context.Context, groups [][]string) []*re
 	}
 
 	counts := make([]*redis.IntCmd, len(groups))
-	redisx.PipelineEach(ctx, s.rdb, firstKeys, func(p redis.Pipeliner, i int) { counts[i] = p.Exists(ctx, keys[i]...) })
+	redisx.PipelineEach(ctx, s.rdb, firstKeys, func(p redisx.Pipeline, i int) { counts[i] = p.Exists(ctx, keys[i]...) })
 
 	return counts
 }

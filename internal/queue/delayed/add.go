@@ -63,7 +63,7 @@ func (k *Keys) AddDated(ctx context.Context, rdb redisx.Commands, list []Dated) 
 	for i, d := range list {
 		_, keys[i] = k.Of(ctx, rdb, d.UserID, 0)
 	}
-	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, rdb, keys, func(p redisx.Pipeline, i int) {
 		cmds[i] = p.ZAddArgs(ctx, keys[i], redis.ZAddArgs{NX: !list[i].Move, Members: []redis.Z{{Score: float64(list[i].Due), Member: list[i].entry()}}})
 	})
 	for i, cmd := range cmds {

@@ -27,7 +27,7 @@ func (q *Queue) Count(ctx context.Context) (total int64, soonest []Entry, _ erro
 	sizes := make([]*redis.IntCmd, len(keys))
 	first := make([]*redis.StringSliceCmd, len(keys))
 
-	redisx.PipelineEach(ctx, q.rdb, keys, func(p redis.Pipeliner, shard int) {
+	redisx.PipelineEach(ctx, q.rdb, keys, func(p redisx.Pipeline, shard int) {
 		sizes[shard] = p.ZCard(ctx, keys[shard])
 		first[shard] = p.ZRange(ctx, keys[shard], 0, membersPerShard-1)
 	})
@@ -58,7 +58,7 @@ func (q *Queue) Count(ctx context.Context) (total int64, soonest []Entry, _ erro
 	lengths := make([]*redis.IntCmd, len(lists))
 	scores := make([]*redis.FloatCmd, len(lists))
 
-	redisx.PipelineEach(ctx, q.rdb, lists, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, q.rdb, lists, func(p redisx.Pipeline, i int) {
 		lengths[i] = p.LLen(ctx, lists[i])
 		scores[i] = p.ZScore(ctx, dueKeys[i], delays[i])
 	})

@@ -10,24 +10,23 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/queue/due"
-	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
 
 // largestReply records the most entries that one command has returned.
 type largestReply struct {
-	redisx.Commands
+	redis.UniversalClient
 	entries int
 }
 
 func (r *largestReply) ZRange(ctx context.Context, key string, start, stop int64) *redis.StringSliceCmd {
-	cmd := r.Commands.ZRange(ctx, key, start, stop)
+	cmd := r.UniversalClient.ZRange(ctx, key, start, stop)
 	r.entries = max(r.entries, len(cmd.Val()))
 	return cmd
 }
 
 func (r *largestReply) ZScan(ctx context.Context, key string, cursor uint64, match string, count int64) *redis.ScanCmd {
-	cmd := r.Commands.ZScan(ctx, key, cursor, match, count)
+	cmd := r.UniversalClient.ZScan(ctx, key, cursor, match, count)
 	page, _ := cmd.Val()
 	r.entries = max(r.entries, len(page)/2)
 	return cmd
@@ -49,7 +48,7 @@ func TestAnErasureReadsWhatIsDatedInSlices(t *testing.T) {
 	if err := rdb.ZAdd(ctx, dueKey, members...).Err(); err != nil {
 		t.Fatal(err)
 	}
-	watched := &largestReply{Commands: rdb}
+	watched := &largestReply{UniversalClient: rdb}
 	if err := New(watched, testKeys, nil, Options{Budget: patience}).Forget(ctx, userID); err != nil {
 		t.Fatal(err)
 	}

@@ -90,7 +90,7 @@ func readDue(ctx context.Context, rdb redisx.Commands, key, user string, withDel
 		pattern = "*"
 	}
 	for cursor := uint64(0); ; {
-		members, cursor, err = rdb.ZScan(ctx, key, cursor, pattern, scanChunk).Result()
+		members, cursor, err = redisx.ZScan(ctx, rdb, key, cursor, pattern, scanChunk)
 		for i := 0; i < len(members); i += 2 { // members and scores
 			consider(members[i])
 		}

@@ -15,7 +15,7 @@ func (q *Queue) Held(ctx context.Context, perShard int) (texts []string, more bo
 	defer cancel()
 	keys := q.keys.dueKeys()
 	cmds := make([]*redis.StringSliceCmd, len(keys))
-	redisx.PipelineEach(ctx, q.rdb, keys, func(p redis.Pipeliner, i int) { cmds[i] = p.ZRange(ctx, keys[i], 0, int64(perShard-1)) })
+	redisx.PipelineEach(ctx, q.rdb, keys, func(p redisx.Pipeline, i int) { cmds[i] = p.ZRange(ctx, keys[i], 0, int64(perShard-1)) })
 	for _, cmd := range cmds {
 		members, err := cmd.Result()
 		if err != nil {

@@ -169,7 +169,7 @@ func (q *Queue) rebuildIndex(ctx context.Context, shard int) error {
 	}
 
 	for cursor := uint64(0); ; {
-		found, next, err := q.rdb.ZScan(ctx, dueKey, cursor, "", findChunk).Result()
+		found, next, err := redisx.ZScan(ctx, q.rdb, dueKey, cursor, "", findChunk)
 		if err != nil {
 			return err
 		}

@@ -142,7 +142,7 @@ func (s *Scanner) scan(ctx context.Context) error {
 func (s *Scanner) clean(ctx context.Context, key string) error {
 	for cursor := uint64(0); ; {
 		round, cancel := context.WithTimeout(ctx, s.index.budget)
-		pairs, next, err := s.index.rdb.ZScan(round, key, cursor, "", stepUsers).Result()
+		pairs, next, err := redisx.ZScan(round, s.index.rdb, key, cursor, "", stepUsers)
 		cancel()
 		if err != nil {
 			return redisx.Unavailable("scan the index of addresses", err)

@@ -104,7 +104,7 @@ func (x *Index) beginScan(ctx context.Context) (map[string]string, error) {
 
 	for _, key := range x.stateKeys(ctx) {
 		var epoch *redis.StringCmd
-		err := x.writeState(ctx, key, func(p redis.Pipeliner) {
+		err := x.writeState(ctx, key, func(p redisx.Pipeline) {
 			p.HSetNX(ctx, key, epochField, rand.Text())
 			epoch = p.HGet(ctx, key, epochField)
 		})
@@ -120,7 +120,7 @@ func (x *Index) beginScan(ctx context.Context) (map[string]string, error) {
 
 func (x *Index) endScan(ctx context.Context, epochs map[string]string, due time.Time) error {
 	for key, epoch := range epochs {
-		err := x.writeState(ctx, key, func(p redis.Pipeliner) { p.HSet(ctx, key, scannedField, epoch, dueField, due.UnixMilli()) })
+		err := x.writeState(ctx, key, func(p redisx.Pipeline) { p.HSet(ctx, key, scannedField, epoch, dueField, due.UnixMilli()) })
 		if err != nil {
 			return err
 		}
@@ -131,11 +131,11 @@ func (x *Index) endScan(ctx context.Context, epochs map[string]string, due time.
 
 // writeState runs the commands that the function queue adds to a pipeline, and renews the state key's expiry. It works
 // when Redis is full.
-func (x *Index) writeState(ctx context.Context, key string, queue func(redis.Pipeliner)) error {
+func (x *Index) writeState(ctx context.Context, key string, queue func(redisx.Pipeline)) error {
 	ctx, cancel := context.WithTimeout(ctx, x.budget)
 	defer cancel()
 
-	p := x.rdb.Pipeline()
+	p := redisx.NewPipeline(x.rdb)
 	queue(p)
 	redisx.Renew(ctx, p, key, stateLife)
 	cmds, _ := p.Exec(ctx) // Insist returns the error

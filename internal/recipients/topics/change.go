@@ -118,7 +118,7 @@ func (s *Store) Leave(ctx context.Context, userID string, matches func(topic str
 		return left, err
 	}
 
-	cmds, err := s.send(ctx, "list memberships", func(p redis.Pipeliner) { p.ZRange(ctx, s.keys.Former(userID), 0, -1) })
+	cmds, err := s.send(ctx, "list memberships", func(p redisx.Pipeline) { p.ZRange(ctx, s.keys.Former(userID), 0, -1) })
 	if err != nil {
 		return left, err
 	}
@@ -133,7 +133,7 @@ func (s *Store) Leave(ctx context.Context, userID string, matches func(topic str
 }
 
 func (s *Store) join(ctx context.Context, list []Membership) error {
-	cmds, err := s.send(ctx, "add members", func(p redis.Pipeliner) {
+	cmds, err := s.send(ctx, "add members", func(p redisx.Pipeline) {
 		eachTopic(list, func(topic string, userIDs []string) {
 			members := make([]redis.Z, len(userIDs))
 			for i, userID := range userIDs {
@@ -148,14 +148,14 @@ func (s *Store) join(ctx context.Context, list []Membership) error {
 
 // drop removes users from a zset of their topic, and returns how many were in it.
 func (s *Store) drop(ctx context.Context, list []Membership, key func(topic string) string) (uint64, error) {
-	cmds, err := s.send(ctx, "remove members", func(p redis.Pipeliner) {
+	cmds, err := s.send(ctx, "remove members", func(p redisx.Pipeline) {
 		eachTopic(list, func(topic string, userIDs []string) { p.ZRem(ctx, key(topic), userIDs) })
 	})
 	return sum(cmds), err
 }
 
 func (s *Store) index(ctx context.Context, list []Membership) ([]redis.Cmder, error) {
-	return s.send(ctx, "add to users' topics", func(p redis.Pipeliner) {
+	return s.send(ctx, "add to users' topics", func(p redisx.Pipeline) {
 		for _, m := range list {
 			p.ZAdd(ctx, s.keys.Topics(m.UserID), redis.Z{Member: m.Topic})
 		}
@@ -179,7 +179,7 @@ func (s *Store) reindex(ctx context.Context, list []Membership) error {
 // unindex clears some indexes of users who have left their topics.
 func (s *Store) unindex(ctx context.Context, list []Membership, indexes ...func(userID string) string) error {
 	return s.changeIndexes(ctx, list, func() error {
-		_, err := s.send(ctx, "remove from users' topics", func(p redis.Pipeliner) {
+		_, err := s.send(ctx, "remove from users' topics", func(p redisx.Pipeline) {
 			for _, index := range indexes {
 				for _, m := range list {
 					p.ZRem(ctx, index(m.UserID), m.Topic)

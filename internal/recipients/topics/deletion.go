@@ -92,7 +92,7 @@ func (s *Store) snapshots(ctx context.Context, topics ...string) (map[string][]s
 }
 
 func (s *Store) deletions(ctx context.Context, topics []string, times redis.ZRangeBy) ([][]Deletion, error) {
-	cmds, err := s.send(ctx, "read a topic's deletions", func(p redis.Pipeliner) {
+	cmds, err := s.send(ctx, "read a topic's deletions", func(p redisx.Pipeline) {
 		for _, topic := range topics {
 			p.ZRangeByScoreWithScores(ctx, s.keys.Deletions(topic), &times)
 		}

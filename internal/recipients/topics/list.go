@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/redis/redisx"
 )
 
 // Page is part of a list of names, in the order of their bytes.
@@ -14,7 +16,7 @@ type Page struct {
 
 // Count returns the number of a topic's members.
 func (s *Store) Count(ctx context.Context, topic string) (uint64, error) {
-	cmds, err := s.send(ctx, "count members", func(p redis.Pipeliner) { p.ZCard(ctx, s.keys.Members(topic)) })
+	cmds, err := s.send(ctx, "count members", func(p redisx.Pipeline) { p.ZCard(ctx, s.keys.Members(topic)) })
 	return sum(cmds), err
 }
 
@@ -44,7 +46,7 @@ const firstPage = 50
 // Each calls f with all members of the topics, a part at a time, and returns its error. A member who is
 // added or removed meanwhile may be left out.
 func (s *Store) Each(ctx context.Context, topics []string, f func(topic string, userIDs []string) error) error {
-	cmds, err := s.send(ctx, "list memberships", func(p redis.Pipeliner) {
+	cmds, err := s.send(ctx, "list memberships", func(p redisx.Pipeline) {
 		for _, topic := range topics {
 			queuePage(ctx, p, s.keys.Members(topic), "", firstPage)
 		}
@@ -73,7 +75,7 @@ func (s *Store) walk(ctx context.Context, key, after string, f func(names []stri
 }
 
 func (s *Store) page(ctx context.Context, key, after string, limit int) (Page, error) {
-	cmds, err := s.send(ctx, "list memberships", func(p redis.Pipeliner) { queuePage(ctx, p, key, after, limit) })
+	cmds, err := s.send(ctx, "list memberships", func(p redisx.Pipeline) { queuePage(ctx, p, key, after, limit) })
 	if err != nil {
 		return Page{}, err
 	}
@@ -81,7 +83,7 @@ func (s *Store) page(ctx context.Context, key, after string, limit int) (Page, e
 }
 
 // queuePage asks for one name too many, which tells pageOf that there is another page.
-func queuePage(ctx context.Context, p redis.Pipeliner, key, after string, limit int) {
+func queuePage(ctx context.Context, p redisx.Pipeline, key, after string, limit int) {
 	p.ZRangeArgs(ctx, redis.ZRangeArgs{Key: key, ByLex: true, Start: After(after), Stop: "+", Count: int64(limit) + 1})
 }
 
@@ -95,7 +97,7 @@ func pageOf(cmd redis.Cmder, limit int) Page {
 
 // existing returns those of the memberships that their topics have.
 func (s *Store) existing(ctx context.Context, list []Membership) (found []Membership, _ error) {
-	cmds, err := s.send(ctx, "check memberships", func(p redis.Pipeliner) {
+	cmds, err := s.send(ctx, "check memberships", func(p redisx.Pipeline) {
 		eachTopic(list, func(topic string, userIDs []string) {
 			args := []any{"zmscore", s.keys.Members(topic)} // ZMScore would return 0 for a missing member too
 			for _, userID := range userIDs {

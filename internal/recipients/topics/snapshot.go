@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 )
 
@@ -135,7 +133,7 @@ func (s *Store) dropFromSnapshots(ctx context.Context, list []Membership) error 
 		return err
 	}
 
-	_, err = s.send(ctx, "remove former members", func(p redis.Pipeliner) {
+	_, err = s.send(ctx, "remove former members", func(p redisx.Pipeline) {
 		eachTopic(list, func(topic string, userIDs []string) {
 			for _, key := range snapshots[topic] {
 				p.ZRem(ctx, key, userIDs)

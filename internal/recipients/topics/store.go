@@ -63,10 +63,10 @@ func (s *Store) Stats() Stats { return Stats{s.added.Load(), s.removed.Load(), s
 const chunk = 500
 
 // send makes one round trip with the commands that queue adds.
-func (s *Store) send(ctx context.Context, operation string, queue func(redis.Pipeliner)) ([]redis.Cmder, error) {
+func (s *Store) send(ctx context.Context, operation string, queue func(redisx.Pipeline)) ([]redis.Cmder, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	p := s.rdb.Pipeline()
+	p := redisx.NewPipeline(s.rdb)
 	queue(p)
 	cmds, err := p.Exec(ctx)
 	if err != nil {

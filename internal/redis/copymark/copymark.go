@@ -78,7 +78,7 @@ func Check(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace) erro
 
 	keys := Keys(space)
 	found := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) { found[i] = p.Exists(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, rdb, keys, func(p redisx.Pipeline, i int) { found[i] = p.Exists(ctx, keys[i]) })
 
 	if found[0].Val() > 0 || found[1].Val() > 0 {
 		return ErrUnfinished

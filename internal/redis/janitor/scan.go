@@ -66,7 +66,7 @@ func primaries(ctx context.Context, rdb redisx.Commands, o Options) ([]redisx.Co
 func scanServer(ctx context.Context, server redisx.Commands, pattern string, o Options, f func(keys []string) error) error {
 	for cursor := uint64(0); ; {
 		step, cancel := context.WithTimeout(ctx, o.Budget)
-		keys, next, err := server.Scan(step, cursor, pattern, int64(o.Step)).Result()
+		keys, next, err := redisx.Scan(step, server, cursor, pattern, int64(o.Step))
 		if cancel(); err != nil {
 			return fmt.Errorf("janitor: scan: %w", err)
 		}

@@ -22,7 +22,7 @@ func Erase(ctx context.Context, rdb redisx.Commands, space redisx.Keyspace, user
 
 	// Use one command for each key. While a Cluster slot is migrating, Redis may reject a command with several keys.
 	replies := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(ctx, rdb, keys, func(p redis.Pipeliner, i int) { replies[i] = p.Unlink(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.Unlink(ctx, keys[i]) })
 
 	for _, reply := range replies {
 		if err := reply.Err(); err != nil {

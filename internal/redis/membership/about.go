@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/base/capacity"
 	"herald/internal/redis/redisx"
 )
@@ -73,7 +71,7 @@ func (m *Membership) introduce(ctx context.Context, last *introduction) error {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 
-	cmds, _ := m.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, _ := redisx.Pipelined(ctx, m.rdb, func(p redisx.Pipeline) error {
 		p.HSet(ctx, m.aboutKey(), name, text)
 		redisx.Renew(ctx, p, m.aboutKey(), nodesLife)
 		return nil

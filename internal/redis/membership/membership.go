@@ -157,7 +157,7 @@ func (m *Membership) beat(ctx context.Context) (joined bool, _ error) {
 	increment := m.increment()
 	var count *redis.IntCmd
 	var all *redis.MapStringStringCmd
-	cmds, _ := m.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	cmds, _ := redisx.Pipelined(ctx, m.rdb, func(p redisx.Pipeline) error {
 		count = p.HIncrBy(ctx, m.nodesKey(), name, increment)
 		if signal {
 			p.HIncrBy(ctx, m.nodesKey(), signalField, 1)

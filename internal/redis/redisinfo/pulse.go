@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
@@ -86,7 +84,7 @@ func (p *Pulse) Run(ctx context.Context) {
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(p.o.Budget, pulseGap))
 	defer cancel()
 	keys := slices.Collect(maps.Keys(p.counters))
-	redisx.PipelineEach(last, p.rdb, keys, func(pipe redis.Pipeliner, i int) { pipe.Del(last, keys[i]) })
+	redisx.PipelineEach(last, p.rdb, keys, func(pipe redisx.Pipeline, i int) { pipe.Del(last, keys[i]) })
 }
 
 // place follows changes of a cluster: a primary that is new, or whose key has moved away, gets a key.
@@ -141,7 +139,7 @@ func (p *Pulse) beat(ctx context.Context) {
 
 // count increments a key, also in a full Redis. It returns 0 if that fails.
 func (p *Pulse) count(ctx context.Context, key string) int64 {
-	c, pipe := p.counters[key], p.rdb.Pipeline()
+	c, pipe := p.counters[key], redisx.NewPipeline(p.rdb)
 	n, renew := pipe.HIncrBy(ctx, key, "beats", 1), time.Since(c.renewed) > time.Hour
 	if renew {
 		redisx.Renew(ctx, pipe, key, pulseLife)

@@ -9,18 +9,17 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
 
 // fewArguments has the limit of ElastiCache Serverless, which serverless.go cites.
-type fewArguments struct{ redisx.Commands }
+type fewArguments struct{ redis.UniversalClient }
 
 func (f fewArguments) Eval(ctx context.Context, script string, keys []string, args ...any) *redis.Cmd {
 	if 3+len(keys)+len(args) > 3999 {
 		return redis.NewCmdResult(nil, errors.New("ERR too many arguments"))
 	}
-	return f.Commands.Eval(ctx, script, keys, args...)
+	return f.UniversalClient.Eval(ctx, script, keys, args...)
 }
 
 func TestTheLimitsOfServerlessAreNamed(t *testing.T) {

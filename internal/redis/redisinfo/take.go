@@ -113,7 +113,7 @@ var configNames = []string{
 func (r *Report) ask(ctx context.Context, rdb redisx.Commands, o TakeOptions) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Budget)
 	defer cancel()
-	pipe := rdb.Pipeline()
+	pipe := redisx.NewPipeline(rdb)
 	info := pipe.Info(ctx)
 	configs := make([]*redis.MapStringStringCmd, len(configNames))
 	for i, name := range configNames { // one by one: several at once need Redis 7.0

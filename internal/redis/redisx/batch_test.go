@@ -15,7 +15,7 @@ import (
 
 // tripLog is a server that notes the commands of each round trip, and gives each the same error.
 type tripLog struct {
-	Commands
+	redis.UniversalClient
 	pipeline func() redis.Pipeliner
 	err      error
 	trips    []string

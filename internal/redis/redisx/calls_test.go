@@ -52,7 +52,7 @@ func TestCountingACallDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func pipe(ctx context.Context, p redis.Pipeliner, s *redis.Script, key string) error {
+func pipe(ctx context.Context, p Pipeline, s *redis.Script, key string) error {
 	s.EvalSha(ctx, p, []string{key})
 	p.Set(ctx, key, "1", 0)
 	return nil

@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"sync/atomic"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 )
 
 // AnswerTime is how long an answer of Redis may take after the deadline that the request
@@ -56,7 +54,7 @@ func (c *Clock) At(t time.Time) (ms int64, known bool) {
 }
 
 // Ask learns the time from Redis unless a time is known.
-func (c *Clock) Ask(ctx context.Context, rdb redis.Cmdable) error {
+func (c *Clock) Ask(ctx context.Context, rdb Commands) error {
 	if c.offset.Load() != 0 {
 		return nil
 	}

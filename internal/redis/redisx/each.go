@@ -85,9 +85,9 @@ func EachShard(ctx context.Context, rdb Commands, keys []string, f func(indexes 
 // PipelineEach lets queue add the commands for each key, and sends them in one pipeline for
 // each shard. Each command has its own error. queue is called at the same time for keys of
 // several shards.
-func PipelineEach(ctx context.Context, rdb Commands, keys []string, queue func(p redis.Pipeliner, i int)) {
+func PipelineEach(ctx context.Context, rdb Commands, keys []string, queue func(p Pipeline, i int)) {
 	EachShard(ctx, rdb, keys, func(indexes []int) {
-		_, _ = rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+		_, _ = Pipelined(ctx, rdb, func(p Pipeline) error {
 			for _, i := range indexes {
 				queue(p, i)
 			}

@@ -100,7 +100,7 @@ func (r *Replicas) await(ctx context.Context, key string) error {
 func (r *Replicas) wait(server Commands, key string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), r.o.Budget+r.o.Timeout+AnswerTime)
 	defer cancel()
-	pipe := server.Pipeline()
+	pipe := NewPipeline(server)
 	wrote := pipe.Eval(ctx, confirmScript.Text, []string{key})
 	wait := pipe.Do(ctx, "WAIT", r.o.Count, r.o.Timeout.Milliseconds())
 	_, _ = pipe.Exec(ctx) // each command has its own error

@@ -21,7 +21,7 @@ func RoundTrip(ctx context.Context, server Commands, cmds []*redis.Cmd) {
 		_ = server.Process(ctx, cmds[0])
 		return
 	}
-	_, _ = server.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, _ = Pipelined(ctx, server, func(p Pipeline) error {
 		for _, cmd := range cmds {
 			_ = p.Process(ctx, cmd)
 		}

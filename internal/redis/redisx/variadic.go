@@ -67,7 +67,7 @@ func sendMerged(ctx context.Context, server Commands, cmds []redis.Cmder) {
 		merged[cmd.(*redis.Cmd)] = place
 	}
 
-	_, _ = server.Pipelined(ctx, func(p redis.Pipeliner) error { return p.BatchProcess(ctx, sent...) })
+	_, _ = Pipelined(ctx, server, func(p Pipeline) error { return p.BatchProcess(ctx, sent...) })
 
 	for cmd, place := range merged {
 		cmd.SetVal(sent[place].(*redis.Cmd).Val())

@@ -20,7 +20,7 @@ func DataFiles(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration)
 		defer cancel()
 
 		mark := redis.NewStringCmd(ctx, "set", box.ErasedFamily.Key(keys), "1", "ex", 60)
-		pipe := rdb.Pipeline()
+		pipe := redisx.NewPipeline(rdb)
 		_ = pipe.Process(ctx, mark) // this only queues the command
 		_, _ = pipe.Exec(ctx)       // Insist returns the command's error
 

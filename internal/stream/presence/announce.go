@@ -91,7 +91,7 @@ func (t *Tracker) announce(ctx context.Context, users []string) (left []string, 
 // one round trip.
 func (t *Tracker) write(ctx context.Context, node string, users []string, counts []int, first ...redis.Cmder) []*redis.IntCmd {
 	if len(first) > 0 && redisx.Clustered(t.rdb) {
-		_, _ = t.rdb.Pipelined(ctx, func(p redis.Pipeliner) error { return p.BatchProcess(ctx, first...) })
+		_, _ = redisx.Pipelined(ctx, t.rdb, func(p redisx.Pipeline) error { return p.BatchProcess(ctx, first...) })
 		_ = redisx.Insist(ctx, t.rdb, first...)
 		first = nil
 	}
@@ -101,7 +101,7 @@ func (t *Tracker) write(ctx context.Context, node string, users []string, counts
 		keys[i] = t.presenceKey(userID)
 	}
 	leases := make([][]redis.Cmder, len(users))
-	redisx.PipelineEach(ctx, t.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, t.rdb, keys, func(p redisx.Pipeline, i int) {
 		if i == 0 && len(first) > 0 {
 			_ = p.BatchProcess(ctx, first...)
 		}

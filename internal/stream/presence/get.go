@@ -48,7 +48,7 @@ func (t *Tracker) read(ctx context.Context, userIDs []string) []*redis.MapString
 	for i, userID := range userIDs {
 		keys[i] = t.presenceKey(userID)
 	}
-	redisx.PipelineEach(ctx, t.rdb, keys, func(p redis.Pipeliner, i int) { entries[i] = p.HGetAll(ctx, keys[i]) })
+	redisx.PipelineEach(ctx, t.rdb, keys, func(p redisx.Pipeline, i int) { entries[i] = p.HGetAll(ctx, keys[i]) })
 	return entries
 }
 

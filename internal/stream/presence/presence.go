@@ -14,8 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/base/wakeup"
 	"herald/internal/inbox"
 	"herald/internal/redis/redisx"
@@ -89,7 +87,7 @@ type Tracker struct {
 }
 
 // New returns a tracker; Run must be called to write its counts. rdb must not retry.
-func New(rdb redis.UniversalClient, nodes Nodes, local Local, o Options) *Tracker {
+func New(rdb redisx.Commands, nodes Nodes, local Local, o Options) *Tracker {
 	if o.Lifetime == 0 {
 		o.Lifetime = 30 * 24 * time.Hour
 	}

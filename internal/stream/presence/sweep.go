@@ -34,7 +34,7 @@ func (t *Tracker) Sweep(ctx context.Context, userIDs []string) (removed int, _ e
 		keys[i], old[i] = t.presenceKey(users[i]), outdated(cmd.Val(), nodes)
 	}
 	gone := make([]*redis.IntCmd, len(users))
-	redisx.PipelineEach(ctx, t.rdb, keys, func(p redis.Pipeliner, i int) {
+	redisx.PipelineEach(ctx, t.rdb, keys, func(p redisx.Pipeline, i int) {
 		if len(old[i]) > 0 {
 			gone[i] = p.HDel(ctx, keys[i], old[i]...)
 		}

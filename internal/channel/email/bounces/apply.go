@@ -45,7 +45,7 @@ const (
 // Apply acts on events, and returns when the results are stored. It ignores duplicates, and addresses that were not
 // emailed in the last 7 days. After an error, it is safe to apply all events again.
 func (s *Store) Apply(ctx context.Context, events []Event) error {
-	err := s.pipeline(ctx, "store the time of an email event", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "store the time of an email event", func(p redisx.Pipeline) {
 		redisx.SetAndRenew(ctx, p, lastEventKey(s.keys), time.Now().UnixMilli(), LastEventTTL)
 	})
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *Store) applyToAll(ctx context.Context, mailboxes []*mailbox) error {
 func (s *Store) applyToUser(ctx context.Context, userID string, mailboxes []*mailbox) error {
 	var members *redis.ZSliceCmd
 	var inboxes *redis.IntCmd
-	err := s.pipeline(ctx, "read the notes about emails", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "read the notes about emails", func(p redisx.Pipeline) {
 		members = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
 		inboxes = p.Exists(ctx, inbox.Keys{Keyspace: s.keys}.State(userID))
 	})
@@ -134,7 +134,7 @@ func (s *Store) applyToUser(ctx context.Context, userID string, mailboxes []*mai
 	if len(n.added) == 0 {
 		return nil
 	}
-	return s.write(ctx, userID, n.added, func(redis.Pipeliner) {})
+	return s.write(ctx, userID, n.added, func(redisx.Pipeline) {})
 }
 
 func (s *Store) applyActions(ctx context.Context, userID string, r *report, v actions) error {

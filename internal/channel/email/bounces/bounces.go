@@ -104,11 +104,11 @@ func LastEvent(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) (
 }
 
 // pipeline sends the commands that queue adds in one round trip.
-func (s *Store) pipeline(ctx context.Context, operation string, queue func(p redis.Pipeliner)) error {
+func (s *Store) pipeline(ctx context.Context, operation string, queue func(p redisx.Pipeline)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	_, err := s.rdb.Pipelined(ctx, func(p redis.Pipeliner) error {
+	_, err := redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		queue(p)
 		return nil
 	})

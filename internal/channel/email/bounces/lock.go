@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/redis/redisx"
 )
 
@@ -31,7 +29,7 @@ func (s *Store) locked(ctx context.Context, userID string, f func(ctx context.Co
 		return redisx.Unavailable("store an email event", ctx.Err())
 	}
 
-	_ = s.pipeline(ctx, "unlock", func(p redis.Pipeliner) { p.Del(ctx, s.lockKey(userID)) }) // if this fails, the lock expires
+	_ = s.pipeline(ctx, "unlock", func(p redisx.Pipeline) { p.Del(ctx, s.lockKey(userID)) }) // if this fails, the lock expires
 	return err
 }
 

@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/text/unicode/norm"
+
+	"herald/internal/redis/redisx"
 )
 
 // lookUp groups a mail provider's events into one mailbox for each recipient address. It returns only the addresses
@@ -78,7 +80,7 @@ func (s *Store) readUsers(ctx context.Context, mailboxes []*mailbox) error {
 
 	for batch := range slices.Chunk(mailboxes, lookupBatch) {
 		users := make([]*redis.ZSliceCmd, len(batch))
-		err := s.pipeline(ctx, "look up email addresses", func(p redis.Pipeliner) {
+		err := s.pipeline(ctx, "look up email addresses", func(p redisx.Pipeline) {
 			for i, b := range batch {
 				users[i] = p.ZRevRangeByScoreWithScores(ctx, s.addressKey(b.address), recent)
 			}
@@ -109,7 +111,7 @@ func (s *Store) readSenders(ctx context.Context, events []Event) (senders, error
 	var used *redis.StringSliceCmd
 	ofWorkspace := map[string]*redis.IntCmd{}
 
-	err := s.pipeline(ctx, "read the senders of emails", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "read the senders of emails", func(p redisx.Pipeline) {
 		used = p.ZRevRangeByScore(ctx, s.sendersKey(), &redis.ZRangeBy{Min: expiredScore(), Max: "+inf"})
 
 		for _, e := range events {
@@ -189,7 +191,7 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 	sent := sentMails{byID: map[[2]string]ownedMail{}, untagged: map[string]bool{}}
 	for batch := range slices.Chunk(userIDs, concurrentUsers) {
 		members := make([]*redis.ZSliceCmd, len(batch))
-		err := s.pipeline(ctx, "read the notes about emails", func(p redis.Pipeliner) {
+		err := s.pipeline(ctx, "read the notes about emails", func(p redisx.Pipeline) {
 			for i, userID := range batch {
 				members[i] = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
 			}

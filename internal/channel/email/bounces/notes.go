@@ -13,6 +13,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/notify"
+	"herald/internal/redis/redisx"
 )
 
 // A note records one fact about a user's emails, such as that an email was sent or has bounced. It is a member of the
@@ -128,7 +129,7 @@ func dated(member string, at time.Time) redis.Z {
 func expiredScore() string { return strconv.FormatInt(time.Now().Add(-noteTTL).UnixMilli(), 10) }
 
 // addAndTrim adds members to a sorted set, and removes those that are older than noteTTL or exceed limit.
-func addAndTrim(ctx context.Context, p redis.Pipeliner, key string, limit int64, members ...redis.Z) {
+func addAndTrim(ctx context.Context, p redisx.Pipeline, key string, limit int64, members ...redis.Z) {
 	expired := expiredScore()
 	for some := range slices.Chunk(members, maxNotes) { // Lua limits the number of arguments to a command
 		var rows []any
@@ -145,16 +146,16 @@ func addAndTrim(ctx context.Context, p redis.Pipeliner, key string, limit int64,
 //
 // write may race with the erasure of the user, which deletes the user's contact and then the notes. If the contact is
 // gone after the write, the erasure may have missed the new notes, so write calls Erase itself.
-func (s *Store) write(ctx context.Context, userID string, added []redis.Z, first func(p redis.Pipeliner)) error {
+func (s *Store) write(ctx context.Context, userID string, added []redis.Z, first func(p redisx.Pipeline)) error {
 	_, err := s.writeOrErase(ctx, userID, added, first)
 
 	return err
 }
 
 // writeOrErase is like write, but also reports whether it found no contact and erased the notes.
-func (s *Store) writeOrErase(ctx context.Context, userID string, added []redis.Z, first func(p redis.Pipeliner)) (erased bool, _ error) {
+func (s *Store) writeOrErase(ctx context.Context, userID string, added []redis.Z, first func(p redisx.Pipeline)) (erased bool, _ error) {
 	var contacts *redis.IntCmd
-	err := s.pipeline(ctx, "store a note about an email", func(p redis.Pipeliner) {
+	err := s.pipeline(ctx, "store a note about an email", func(p redisx.Pipeline) {
 		first(p)
 		addAndTrim(ctx, p, s.notesKey(userID), maxNotes, added...)
 		contacts = p.Exists(ctx, s.d.Recipients.Keys.Contact(userID))
@@ -172,7 +173,7 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 	m := mail{hashAddress(address), id, at.UnixMilli()}
 	added := []redis.Z{dated(m.sentNote(messageID, s.d.Tagged), at), dated(addressNote+m.address, at.Add(noteTTL))}
 
-	erased, err := s.writeOrErase(ctx, userID, added, func(p redis.Pipeliner) {
+	erased, err := s.writeOrErase(ctx, userID, added, func(p redisx.Pipeline) {
 		addAndTrim(ctx, p, s.addressKey(m.address), maxUsers, dated(userID, at))
 		if s.d.Sender != "" {
 			addAndTrim(ctx, p, s.sendersKey(), maxSenders, dated(hashAddress(s.d.Sender), at))
@@ -187,7 +188,7 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 
 // SendingFrom records that an email is about to be sent with a workspace's own address in From.
 func (s *Store) SendingFrom(ctx context.Context, sender string) error {
-	return s.pipeline(ctx, "store the sender of an email", func(p redis.Pipeliner) {
+	return s.pipeline(ctx, "store the sender of an email", func(p redisx.Pipeline) {
 		p.Set(ctx, workspaceSenderFamily.Key(s.keys, hashAddress(sender)), 1, noteTTL)
 	})
 }
@@ -196,7 +197,7 @@ func (s *Store) SendingFrom(ctx context.Context, sender string) error {
 func (s *Store) NotSent(ctx context.Context, userID, address, messageID string, id notify.ID, at time.Time) error {
 	m := mail{hashAddress(address), id, at.UnixMilli()}
 
-	return s.pipeline(ctx, "remove a note about an email", func(p redis.Pipeliner) {
+	return s.pipeline(ctx, "remove a note about an email", func(p redisx.Pipeline) {
 		p.ZRem(ctx, s.notesKey(userID), m.sentNote(messageID, s.d.Tagged))
 	})
 }
@@ -207,12 +208,12 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 	const operation = "erase the notes about emails"
 
 	var all *redis.StringSliceCmd
-	err := s.pipeline(ctx, operation, func(p redis.Pipeliner) { all = p.ZRange(ctx, s.notesKey(userID), 0, -1) })
+	err := s.pipeline(ctx, operation, func(p redisx.Pipeline) { all = p.ZRange(ctx, s.notesKey(userID), 0, -1) })
 	if err != nil || len(all.Val()) == 0 {
 		return err
 	}
 
-	err = s.pipeline(ctx, operation, func(p redis.Pipeliner) {
+	err = s.pipeline(ctx, operation, func(p redisx.Pipeline) {
 		for _, note := range all.Val() {
 			if address, ok := strings.CutPrefix(note, addressNote); ok {
 				p.ZRem(ctx, s.addressKey(address), userID)
@@ -223,5 +224,5 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 		return err
 	}
 
-	return s.pipeline(ctx, operation, func(p redis.Pipeliner) { p.Unlink(ctx, s.notesKey(userID), s.strikeKey(userID)) })
+	return s.pipeline(ctx, operation, func(p redisx.Pipeline) { p.Unlink(ctx, s.notesKey(userID), s.strikeKey(userID)) })
 }

@@ -46,7 +46,7 @@ func (s strike) follows(first strike) bool {
 // a different email than the stored one, and so is the second strike. The caller must hold the user's lock.
 func (s *Store) countStrike(ctx context.Context, userID string, this strike) (second bool, err error) {
 	var stored *redis.SliceCmd
-	err = s.pipeline(ctx, "read an earlier bounce", func(p redis.Pipeliner) { stored = p.MGet(ctx, s.strikeKey(userID)) })
+	err = s.pipeline(ctx, "read an earlier bounce", func(p redisx.Pipeline) { stored = p.MGet(ctx, s.strikeKey(userID)) })
 	if err != nil {
 		return false, err
 	}
@@ -61,7 +61,7 @@ func (s *Store) countStrike(ctx context.Context, userID string, this strike) (se
 	text = fmt.Sprintf(strikeFormat, this.address, this.sentAt, cmp.Or(this.id, noID))
 	added := []redis.Z{dated(addressNote+this.address, time.Now().Add(noteTTL))}
 
-	return false, s.write(ctx, userID, added, func(p redis.Pipeliner) {
+	return false, s.write(ctx, userID, added, func(p redisx.Pipeline) {
 		redisx.SetAndRenew(ctx, p, s.strikeKey(userID), text, strikeTTL)
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/delivery"
 	"herald/internal/recipients"
+	"herald/internal/redis/redisx"
 )
 
 // Suppress stops email to an address that a mail server has rejected, unless the user has changed their address since.
@@ -65,7 +66,7 @@ func (s *Store) EndSuppression(ctx context.Context, userID string) error {
 		return err
 	}
 
-	return s.write(ctx, userID, []redis.Z{dated(liftedNote, time.Now())}, func(p redis.Pipeliner) {
+	return s.write(ctx, userID, []redis.Z{dated(liftedNote, time.Now())}, func(p redisx.Pipeline) {
 		p.HDel(ctx, s.d.Recipients.Keys.Contact(userID), recipients.BounceField)
 		p.Del(ctx, s.strikeKey(userID))
 	})

@@ -123,7 +123,7 @@ func (s *Store) indexForUser(ctx context.Context, id, userID string) error {
 func (s *Store) Find(ctx context.Context, sel *notify.Selection) (ids []string, _ error) {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		within, cancel := context.WithTimeout(ctx, s.o.Budget)
-		pairs, next, err := s.rdb.ZScan(within, s.resourceKey(resources.Name(sel.Thing())), cursor, "", 1000).Result()
+		pairs, next, err := redisx.ZScan(within, s.rdb, s.resourceKey(resources.Name(sel.Thing())), cursor, "", 1000)
 		cancel()
 
 		if err != nil {
