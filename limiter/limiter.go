@@ -6,8 +6,6 @@
 // admitted cost, whatever the nodes' clocks show. A denied request counts nothing.
 // RetryAfter is exact: the same request passes from then on if no other comes first.
 // While Redis does not answer, everything up to the limit itself is allowed.
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package limiter
 
 import (

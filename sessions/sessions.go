@@ -16,8 +16,6 @@
 //
 // While Redis does not answer, every operation fails with ErrUnavailable within
 // Options.Budget. Nothing is cached, and an outage is never reported as "logged out".
-//
-// Fields and methods that internal types gain after release 0.7.0 are not offered to programs.
 package sessions
 
 import (
