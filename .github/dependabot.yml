@@ -8,6 +8,7 @@ updates:
       - dependency-type: all # indirect modules are linked too
     ignore:
       - dependency-name: nhooyr.io/websocket # a test dials with its last release
+      # go-redis decides much of a build's time. Before you accept a version, compare `time go build -a ./cmd/gateway`.
     groups:
       go: {patterns: ["*"]}
   - package-ecosystem: npm

@@ -2,8 +2,9 @@
 # bench.sh: runs the micro-benchmarks of the last release and of the working tree, and compares them. The
 # results are in artefacts/bench-release.txt and artefacts/bench.txt.
 #
-# BENCH selects benchmarks, and PACKAGES selects packages, which the release must have too. Each benchmark
-# runs COUNT times for BENCHTIME. benchstat needs six runs to tell a difference from noise.
+# BENCH selects benchmarks, and PACKAGES selects packages. If the release has them in other folders, name those in
+# RELEASE_PACKAGES. Each benchmark runs COUNT times for BENCHTIME.
+# benchstat needs six runs to tell a difference from noise.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p artefacts
@@ -13,7 +14,9 @@ measure() {
 	# shellcheck disable=SC2086 # PACKAGES is a list of words
 	go test -C "$1" -run '^$' -bench "${BENCH:-.}" -benchmem -benchtime="${BENCHTIME:-200ms}" \
 		-count="${COUNT:-6}" -timeout 2h ${PACKAGES:-./...} |
-		grep --line-buffered -v 'no test files' | tee "$2"
+		grep --line-buffered -v 'no test files' |
+		sed 's|^pkg: .*/|pkg: |' | # so that benchstat pairs a package that has moved
+		tee "$2"
 }
 
 # The archive in tests/release/last has no tests, so the release's benchmarks come from the history.
@@ -27,7 +30,7 @@ release=$(mktemp -d)
 trap 'rm -rf "$release"' EXIT
 git archive "$commit" | tar -x -C "$release"
 
-measure "$release" artefacts/bench-release.txt
+PACKAGES=${RELEASE_PACKAGES:-${PACKAGES:-}} measure "$release" artefacts/bench-release.txt
 measure . artefacts/bench.txt
 
 go run golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da \

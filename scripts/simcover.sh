@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 seeds=${1:?usage: $0 SEEDS [FLAG...]}
 shift
 
-packages=herald/fallback,herald/internal/fallback/sendpolicy,herald/internal/delivery,herald/internal/publishing/broadcast
+packages=herald/internal/fallback,herald/internal/fallback/sendpolicy,herald/internal/delivery,herald/internal/publishing/broadcast
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -10,8 +10,8 @@
 #	…ARelease…        in tests/box and tests/chaos, builds a release
 #
 # Packages run with and without the race detector, and their slow tests only with it. Whole gateways run without
-# it, as users run them; `make race` runs all with it. Only the Makefile's long targets check older releases'
-# programs, limits on real time, and Web Push in a real Firefox.
+# it, as users run them; `make race` runs all with it. Only the Makefile's long targets check limits on real
+# time, and Web Push in a real Firefox.
 #
 # A plain `go test ./...` runs the end-to-end tests named TestIntegration… only with -run or a longer
 # -timeout, because they do not fit into Go's default timeout.

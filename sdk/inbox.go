@@ -496,6 +496,9 @@ type ReadSelection struct {
 //
 // The API key needs the scope "publish".
 func (c *Client) MarkRead(ctx context.Context, userID string, s ReadSelection) (Counts, error) {
+	s.Kinds = withKind(s.Kinds, s.Kind)
+	s.Kind = nil
+
 	return call[Counts](ctx, c, to("POST", "users", userID, "inbox", "read"), s)
 }
 

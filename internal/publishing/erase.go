@@ -10,7 +10,7 @@ import (
 )
 
 // Erase removes a user's id from what is kept of requests with an idempotency key that scheduled
-// notifications: a repetition gets schedule.ErasedID in its place. It fails with ErrUnavailable.
+// notifications: a repetition gets schedule.ErasedID in its place. It fails with redisx.ErrUnavailable.
 func (p *Publisher) Erase(ctx context.Context, userID string) error {
 	return p.Schedule.Erase(ctx, userID, func(answer string) string { return answerWithout(answer, userID) })
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // mark applies the recipients' preferences, and returns which drafts failed open, or nil. It fails with
-// ErrUnavailable if ctx ends: a node that stops must not deliver what it has not checked.
+// redisx.ErrUnavailable if ctx ends: a node that stops must not deliver what it has not checked.
 func (p *Publisher) mark(ctx context.Context, drafts []notify.Draft) (failedOpen []bool, _ error) {
 	if p.Recipients == nil || len(drafts) == 0 {
 		return nil, nil
@@ -25,7 +25,7 @@ func (p *Publisher) mark(ctx context.Context, drafts []notify.Draft) (failedOpen
 }
 
 // ForgetPreferences removes a user's preferences from the cache that all nodes share. It fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (p *Publisher) ForgetPreferences(ctx context.Context, userID string) error {
 	if p.Recipients == nil {
 		return nil

@@ -2,7 +2,7 @@
 // order for every entrance: the workspaces' limits, the publisher's, the recipients' preferences,
 // then the schedule or the broker. It does not depend on HTTP.
 //
-// A request is accepted as a whole or refused as a whole. After ErrUnavailable
+// A request is accepted as a whole or refused as a whole. After redisx.ErrUnavailable
 // nothing of it is delivered, unless Redis's reply was lost or too few replicas
 // acknowledged in time. On a Redis Cluster that holds for each user of a request: a request
 // succeeds if it did for one user, and the others' receipts have the error.

@@ -10,7 +10,7 @@ import (
 const guessedRequests = `/notifications?about=i&kind=a
 /users/u/notifications?about=i&kind=b&kind=a
 /notifications?about=i&ref=r&kind=a {"message":1,"email":{"html":"h"}}
-/users/u/inbox/read {"kind":"a"}
+/users/u/inbox/read {"kinds":["a"]}
 /users/u/inbox/counts?kind=a
 /topics/t/members {"add":[]}
 `

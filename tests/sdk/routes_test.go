@@ -28,9 +28,9 @@ func everyRoute(s *scene) {
 	userRoutes(s, user)
 	logoutRoutes(s, user+"-logout")
 	sendingRoutes(s, user+"-flooded")
-	// `type` is another name of `kind`. The SDKs name a muted resource in the query, never in the path.
+	// `type` is another name of `kind`. The SDKs add a mark's `kind` to its `kinds`, and name a muted resource in the query.
 	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{
-		"muteForUser", "muteForUser?workspace", "publish.type", "unmuteForUser", "unmuteForUser?workspace",
+		"markReadForUser.kind", "muteForUser", "muteForUser?workspace", "publish.type", "unmuteForUser", "unmuteForUser?workspace",
 	})
 }
 

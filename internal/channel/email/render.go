@@ -117,7 +117,7 @@ type Template struct {
 	condenses bool // both bodies show Item.Repeats, so its digests are folded and shortened
 
 	ignoresBodies bool
-	printed       [][]string // their matches of printedField
+	printed       [][]string // the bodies' matches of printedField
 }
 
 // IgnoresBodies reports whether e-mails show only messages, because one of the operator's templates lacks Item.Body.

@@ -36,7 +36,7 @@ func (b *Broker) Binds(idem Idempotency) bool {
 
 // Bind binds an idempotency key to its request, for a caller that writes the record at RecordKey itself. It does
 // nothing unless Binds is true. It fails with ErrMismatch, and on a Cluster that has inherited a single server's
-// records also with ErrUnavailable. After an error the caller may go on only if Recorded is true.
+// records also with redisx.ErrUnavailable. After an error the caller may go on only if Recorded is true.
 func (b *Broker) Bind(ctx context.Context, idem Idempotency) error {
 	inherited, err := b.bind(ctx, idem)
 	if inherited != nil {

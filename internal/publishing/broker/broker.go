@@ -2,7 +2,7 @@
 // and announces them, and repairs streams from the log. A Broker also creates the users' inboxes
 // (Boxes) and the node's subscription (Bus).
 //
-// While Redis is down it accepts nothing (ErrUnavailable: callers answer 503) and
+// While Redis is down it accepts nothing (redisx.ErrUnavailable: callers answer 503) and
 // loses nothing it accepted: Listen subscribes again until it succeeds, and a Repairer reads
 // what was announced meanwhile from the log.
 //

@@ -126,7 +126,7 @@ const referenceMark = "f:"
 var ErrNotYet = errors.New("broker: not published yet")
 
 // FallbackID returns which notification an entry of the queue is about, 0 if it was not published.
-// Errors: ErrNotYet, ErrUnavailable.
+// Errors: ErrNotYet, redisx.ErrUnavailable.
 func (b *Broker) FallbackID(ctx context.Context, e delayed.Entry, reference string) (notify.ID, error) {
 	if !strings.HasPrefix(reference, referenceMark) {
 		return offsetID(e, reference), nil

@@ -70,7 +70,7 @@ func (b *Broker) RecordKey(i Idempotency, userID string) string {
 //
 // A context that ends before the publish is sent withdraws it. Redis runs no publish later
 // than Options.Budget after it was sent, or after the context's deadline; Publish waits
-// redisx.AnswerTime longer for the answer. After ErrUnavailable and
+// redisx.AnswerTime longer for the answer. After redisx.ErrUnavailable and
 // ErrOverloaded nothing has been stored or announced, unless the connection was lost
 // or silent after Redis had run the publish, or the error is also ErrUnconfirmed
 // (Options.WaitReplicas): retry with the same idempotency key.

@@ -18,7 +18,7 @@ type Ticket struct{ Key, Field string }
 // publishes once. Each draft needs a ticket. A draft without one has a receipt with
 // LeftOut set.
 //
-// After ErrUnavailable the call may be repeated, whole or in parts. Some drafts
+// After redisx.ErrUnavailable the call may be repeated, whole or in parts. Some drafts
 // may have been published nevertheless: with the error then come the receipts of all, those of the
 // others with Err set. PublishTickets does not depend on replicas: a replica that
 // takes over without the publish still has the ticket.

@@ -19,7 +19,7 @@ type Presence struct {
 
 // Get returns the user's presence: current for this node, as of the last write of the
 // others. It takes one round trip and at most Options.Budget, and fails with
-// ErrUnavailable.
+// redisx.ErrUnavailable.
 func (t *Tracker) Get(ctx context.Context, userID string) (Presence, error) {
 	list, errs := t.GetEach(ctx, []string{userID})
 	return list[0], errs[0]

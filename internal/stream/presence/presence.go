@@ -2,7 +2,7 @@
 // writes its users' connection counts to Redis soon after they change, and nothing
 // while they don't. The entries of a node that died are removed by another one.
 //
-// While Redis is down, Get fails with ErrUnavailable. Changes are kept, the
+// While Redis is down, Get fails with redisx.ErrUnavailable. Changes are kept, the
 // newest count of each user only, and written when Redis is back. On a Redis Cluster that
 // holds for the users of each shard on their own.
 package presence

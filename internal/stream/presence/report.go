@@ -137,7 +137,7 @@ func (t *Tracker) list(ctx context.Context, users []any) error {
 	return redisx.Insist(ctx, t.rdb, t.rdb.SAdd(ctx, set, users...), t.rdb.PExpire(ctx, set, t.o.Lifetime))
 }
 
-// ForgetReports removes what was reported of a user. It fails with ErrUnavailable.
+// ForgetReports removes what was reported of a user. It fails with redisx.ErrUnavailable.
 func (t *Tracker) ForgetReports(ctx context.Context, userID string) error {
 	ctx, cancel := context.WithTimeout(ctx, t.o.Budget)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 
 // Sweep removes entries that no node removes any more: invalid ones, and those of nodes that are
 // forgotten, because Redis has lost the list of their users. It returns how many. It is for a
-// nightly job, with a few hundred users per call, and fails with ErrUnavailable.
+// nightly job, with a few hundred users per call, and fails with redisx.ErrUnavailable.
 func (t *Tracker) Sweep(ctx context.Context, userIDs []string) (removed int, _ error) {
 	users := slices.DeleteFunc(slices.Clone(userIDs), func(id string) bool { return !notify.ValidUserID(id) })
 	if len(users) == 0 {

@@ -906,8 +906,12 @@ class Herald:
         """
         check_fields(selection, list(schema.ReadSelection.__annotations__))
 
+        body: dict[str, Any] = dict(selection)
+        if "kind" in body:
+            body["kinds"] = with_kind(body.get("kinds"), body.pop("kind"))
+
         path = _path("users", user_id, "inbox", "read")
-        return cast(schema.Counts, self._send("POST", path, dict(selection)))
+        return cast(schema.Counts, self._send("POST", path, body))
 
     def mark_notifications(self, user_id: UserId, marks: schema.Marks) -> schema.Counts:
         """Marks specific notifications as read or unread, or moves them into or out of the archive.

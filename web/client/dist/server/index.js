@@ -1049,7 +1049,7 @@ var Herald = class {
    */
   async markRead(userId, selection, options) {
     checkFilter(selection, ["upTo", "kind", "kinds", "workspace", "about", "ref", "shownKinds"]);
-    return this.#send("POST", path`/users/${userId}/inbox/read`, options, selection);
+    return this.#send("POST", path`/users/${userId}/inbox/read`, options, { ...selection, kind: void 0, kinds: kindsOf(selection) });
   }
   /**
    * Marks specific notifications as read or unread, or moves them into or out of the archive.

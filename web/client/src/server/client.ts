@@ -773,7 +773,7 @@ export class Herald {
   async markRead(userId: UserId, selection: ReadSelection, options?: CallOptions): Promise<Counts> {
     checkFilter(selection, ['upTo', 'kind', 'kinds', 'workspace', 'about', 'ref', 'shownKinds']);
 
-    return this.#send('POST', path`/users/${userId}/inbox/read`, options, selection);
+    return this.#send('POST', path`/users/${userId}/inbox/read`, options, {...selection, kind: undefined, kinds: kindsOf(selection)});
   }
 
   /**
