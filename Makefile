@@ -23,7 +23,7 @@ run: ## start a gateway with an embedded Redis and the demo on 127.0.0.1:3000
 # The flags only make the build cheaper: the compiler collects garbage less often, and skips the debug information
 # that -s would strip.
 build: ## build bin/gateway for production: static and optimized
-	CGO_ENABLED=0 GOGC=400 go build -trimpath -gcflags=all=-dwarf=false -ldflags "-s -X main.version=$(VERSION)" -o bin/gateway ./cmd/gateway
+	CGO_ENABLED=0 GOGC=400 GOMEMLIMIT=1GiB go build -trimpath -gcflags=all=-dwarf=false -ldflags "-s -X main.version=$(VERSION)" -o bin/gateway ./cmd/gateway
 
 quick: ## run the tests that need nothing installed, in about a minute
 	scripts/suite.sh quick

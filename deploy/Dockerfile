@@ -11,8 +11,8 @@ RUN apk add --no-cache --upgrade tzdata
 ARG VERSION=dev
 ARG TARGETOS
 ARG TARGETARCH
-# GOGC and -dwarf=false only make the build cheaper. -s would strip the debug information anyway.
-RUN CGO_ENABLED=0 GOGC=400 GOOS=$TARGETOS GOARCH=$TARGETARCH go build -trimpath -gcflags=all=-dwarf=false -buildvcs=false -ldflags="-s -X main.version=${VERSION}" -o /gateway ./cmd/gateway
+# GOGC, GOMEMLIMIT and -dwarf=false only make the build cheaper. -s would strip the debug information anyway.
+RUN CGO_ENABLED=0 GOGC=400 GOMEMLIMIT=1GiB GOOS=$TARGETOS GOARCH=$TARGETARCH go build -trimpath -gcflags=all=-dwarf=false -buildvcs=false -ldflags="-s -X main.version=${VERSION}" -o /gateway ./cmd/gateway
 
 # With --target data: the program and Valkey, which it runs as its child. The major version is
 # fixed, because an older one may be unable to read a newer one's data.

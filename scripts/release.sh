@@ -26,7 +26,7 @@ for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64};
 	name=herald_${version}_${os}_${arch}
 	cp -R "$work/manual" "$work/$name"
 	echo "release: $name, with $(go env GOVERSION)"
-	GOOS=$os GOARCH=$arch CGO_ENABLED=0 GOGC=400 go build -trimpath -gcflags=all=-dwarf=false -buildvcs=false \
+	GOOS=$os GOARCH=$arch CGO_ENABLED=0 GOGC=400 GOMEMLIMIT=1GiB go build -trimpath -gcflags=all=-dwarf=false -buildvcs=false \
 		-ldflags "-s -X main.version=$version" -o "$work/$name/gateway" ./cmd/gateway
 	[ "${SBOM:-}" = off ] ||
 		go run $sbom bin -json -std -noserial -notimestamp -version "$version" -output "dist/$name.cdx.json" "$work/$name/gateway"

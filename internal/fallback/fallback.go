@@ -6,7 +6,7 @@
 // Any node handles it when it is due. While Redis is down nothing is sent; it is sent afterwards. If a
 // node dies while it sends, the same message may be sent again.
 //
-// Package internal/fallback/sendpolicy decides what is sent. This package locks, sends and records.
+// Package sendpolicy decides what is sent. This package locks, sends and records.
 //
 // A queued channel, such as webhooks, gets the messages of one user that are due together in the order
 // of the notifications' ids. Other channels get them concurrently.
