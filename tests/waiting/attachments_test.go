@@ -13,7 +13,11 @@ import (
 
 // withFile returns the fields of a notification whose subject is name, and whose file is called name.ics.
 func withFile(name string) string {
-	content := base64.StdEncoding.EncodeToString([]byte("BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR\r\n"))
+	return withContent(name, "BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR\r\n")
+}
+
+func withContent(name, file string) string {
+	content := base64.StdEncoding.EncodeToString([]byte(file))
 
 	return fmt.Sprintf(`"message":"Short","email":{"subject":%q,"html":"The body of %[1]s","replyTo":"desk@example.com",`+
 		`"attachments":[{"name":"%[1]s.ics","content":%q}]}`, name, content)

@@ -326,7 +326,7 @@ func TestAnInvitationIsSentBesideTenResourcesDigests(t *testing.T) {
 
 // withPDF is withFile for a file that is no invitation.
 func withPDF(name string) string {
-	return strings.ReplaceAll(withFile(name), `"content":"`, `"content":"AAAA`)
+	return withContent(name, "%PDF-1.7")
 }
 
 func TestLeftoverFilesWaitDuringTheNextPause(t *testing.T) {

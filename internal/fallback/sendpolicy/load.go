@@ -330,8 +330,8 @@ func (s *FactLoader) KeptFor() time.Duration {
 }
 
 // loadWorkspaces finds out which candidates belong to a registered workspace, because each such workspace gets separate
-// digests. On a custom channel, every workspace does. It looks up only the candidates that may join a digest window. All events of a group have the same
-// workspace.
+// digests. On a custom channel, every workspace does. It looks up only the candidates that may join a digest
+// window. All events of a group have the same workspace.
 func (s *FactLoader) loadWorkspaces(ctx context.Context, candidates []*Candidate) error {
 	names := map[string]string{"": ""}
 
