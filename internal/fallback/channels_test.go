@@ -60,7 +60,7 @@ func TestAChannelIsTreatedByItsSpec(t *testing.T) {
 	} {
 		w := newWorld(t, 7)
 		w.quiet.Store(c.quiet)
-		f := w.nodeWith(Deps{Broker: w.b, Mark: w.mark, QuietUntil: w.quietUntil, Channels: []delivery.Channel{c.channel}})
+		f := w.nodeWith(Deps{Broker: w.b, Preferences: w.preferences, Channels: []delivery.Channel{c.channel}})
 		var later, recorded, counted string
 		for _, next := range f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: c.entry}) {
 			later += next.Text

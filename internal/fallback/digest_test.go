@@ -17,6 +17,7 @@ import (
 	"herald/internal/notify/via"
 	"herald/internal/publishing/broker"
 	"herald/internal/queue/delayed"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
@@ -75,18 +76,10 @@ type office struct {
 func newOffice(t *testing.T, rdb redis.UniversalClient) *office {
 	const budget = 30 * time.Second
 	o := &office{T: t, rdb: rdb, b: broker.New(rdb, broker.Options{Budget: budget}), pager: &tape{spec: pager}, hook: &tape{spec: via.Webhook}}
-	mark := func(_ context.Context, drafts []notify.Draft) {
-		for i := range drafts {
-			drafts[i].Quiet = o.quiet && drafts[i].Urgency != notify.UrgencyHigh
-		}
+	preferences := func(context.Context, string) (recipients.Preferences, error) {
+		return recipients.Preferences{QuietHours: quietIf(o.quiet)}, nil
 	}
-	until := func(context.Context, string) (end time.Time) {
-		if o.quiet {
-			end = time.Now().Add(time.Hour)
-		}
-		return end
-	}
-	o.f = New(rdb, Deps{Broker: o.b, Mark: mark, QuietUntil: until, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
+	o.f = New(rdb, Deps{Broker: o.b, Preferences: preferences, Channels: []delivery.Channel{o.pager, o.hook}}, Options{Queue: delayed.Options{Budget: budget}})
 	return o
 }
 

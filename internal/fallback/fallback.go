@@ -44,7 +44,6 @@ import (
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
-	"herald/internal/notify"
 	"herald/internal/notify/via"
 	"herald/internal/publishing/broker"
 	"herald/internal/queue/delayed"
@@ -60,12 +59,8 @@ type Deps struct {
 	// Channels are those that this node can send on. What is for another is left to a node that has
 	// it, and skipped if there is none.
 	Channels []delivery.Channel
-	// Mark applies the user's preferences as they are now. nil: every user wants everything.
-	Mark func(ctx context.Context, drafts []notify.Draft)
-	// QuietUntil returns when the quiet hours that Mark finds end, zero outside them. It must be set with Mark.
-	QuietUntil func(ctx context.Context, userID string) time.Time
-	// Zone returns the time zone of the quiet hours that Mark finds, or nil if there is none. Optional.
-	Zone func(ctx context.Context, userID string) (*time.Location, error)
+	// Preferences fetches a user's preferences from the app. nil: the app has none.
+	Preferences func(ctx context.Context, userID string) (recipients.Preferences, error)
 	// InAudience reports whether a broadcast is still for a user who has its copy. nil: it always is.
 	InAudience func(ctx context.Context, userID, broadcastID string) (bool, error)
 	// HasFewRecipients reports whether a broadcast's messages may overtake scheduled digests and other broadcasts in a
@@ -203,10 +198,10 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 	f.queues = append(f.queues, delayed.New(rdb, delayed.Keys{Keyspace: o.Keys, Queue: scheduledQueue}, f.handle, o.Queue))
 
 	f.sources = sendpolicy.FactLoader{
-		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience, Mark: d.Mark,
+		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience,
 		Kept: o.Kept, LogLength: o.LogLength, QuietSummary: o.QuietSummary, Channels: d.Channels,
 		Discarded: o.Discarded, Flood: sendcontrol.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
-		FetchZone: d.Zone, Windows: f.windows,
+		Fetch: d.Preferences, Windows: f.windows,
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
 

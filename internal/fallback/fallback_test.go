@@ -26,6 +26,7 @@ import (
 	"herald/internal/notify/via"
 	"herald/internal/publishing/broker"
 	"herald/internal/queue/delayed"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
@@ -43,7 +44,7 @@ type world struct {
 	// Tests may replace these before they call node.
 	push  func(ctx context.Context, userID string, n push.Notification, only ...string) ([]push.Outcome, error)
 	event webhookFunc
-	mark  func(ctx context.Context, drafts []notify.Draft)
+	muted []string // by the app
 
 	ids  map[int]notify.ID // by number
 	busy string            // a subscription whose push service is busy
@@ -88,12 +89,6 @@ func newWorldAt(t *testing.T, addr string, numbers ...int) *world {
 		}
 		w.sent <- fmt.Sprintf("event %s %d", m.UserID, w.numberOf(m.ID))
 		return nil
-	}
-	w.mark = func(_ context.Context, drafts []notify.Draft) {
-		drafts[0].Quiet = w.quiet.Load()
-		if drafts[0].Kind != "order.shipped" {
-			drafts[0].Skip = notify.SkipMuted
-		}
 	}
 
 	for _, number := range numbers {
@@ -171,15 +166,22 @@ func (w *world) expectReceipt(userID string, number int, want ...string) {
 }
 
 func (w *world) deps() Deps {
-	return Deps{Broker: w.b, Channels: []delivery.Channel{push.NewChannel(w.push, nil), w.event}, Mark: w.mark, QuietUntil: w.quietUntil}
+	return Deps{Broker: w.b, Channels: []delivery.Channel{push.NewChannel(w.push, nil), w.event}, Preferences: w.preferences}
 }
 
-func (w *world) quietUntil(context.Context, string) time.Time {
-	if !w.quiet.Load() {
-		return time.Time{}
+func (w *world) preferences(context.Context, string) (recipients.Preferences, error) {
+	return recipients.Preferences{Muted: w.muted, QuietHours: quietIf(w.quiet.Load())}, nil
+}
+
+// quietIf returns quiet hours that end in an hour, or none.
+func quietIf(quiet bool) *recipients.QuietHours {
+	if !quiet {
+		return nil
 	}
 
-	return time.Now().Add(time.Hour)
+	now := time.Now().UTC()
+
+	return &recipients.QuietHours{From: now.Add(-time.Hour).Format("15:04"), To: now.Add(time.Hour).Format("15:04"), Timezone: "UTC"}
 }
 
 // takePostponed removes alice's entries that wait for the end of quiet hours, and returns them.
@@ -338,21 +340,20 @@ func TestABusyPushServiceAndQuietHoursDelayIt(t *testing.T) {
 
 // Quiet hours are about the user's devices. What is muted is not for the backend either.
 func TestPreferencesApplyToTheBackend(t *testing.T) {
-	handle := func(mark notify.Draft) ([]delayed.Entry, stats) {
+	handle := func(quiet bool, muted ...string) ([]delayed.Entry, stats) {
 		w := newWorld(t, 7)
-		w.mark = func(_ context.Context, drafts []notify.Draft) {
-			drafts[0].Skip, drafts[0].Quiet = mark.Skip, mark.Quiet
-		}
+		w.quiet.Store(quiet)
+		w.muted = muted
 		f := w.node()
 		if next := f.handle(t.Context(), delayed.Entry{UserID: "alice", Text: "1a30 f:7"}); len(next) > 0 {
 			t.Errorf("the entry goes on as %q", next)
 		}
 		return takePostponed(t, f), statsOf(f)
 	}
-	if later, got := handle(notify.Draft{Quiet: true}); len(later) != 1 || !strings.HasPrefix(later[0].Text, "1a10 ") || got != (stats{Told: 1}) {
+	if later, got := handle(true); len(later) != 1 || !strings.HasPrefix(later[0].Text, "1a10 ") || got != (stats{Told: 1}) {
 		t.Errorf("in quiet hours %+v, and later %+v", got, later)
 	}
-	if later, got := handle(notify.Draft{Skip: notify.SkipMuted}); len(later) > 0 || got != (stats{Needless: 1}) {
+	if later, got := handle(false, "order.shipped"); len(later) > 0 || got != (stats{Needless: 1}) {
 		t.Errorf("muted: %+v, and later %+v", got, later)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/channel/push"
 	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
@@ -158,19 +159,30 @@ func TestARetryForASubscriptionThatHasEndedIsInTheReceipt(t *testing.T) {
 	w.expectReceipt("alice", 7, "phone expired")
 }
 
+// slowInbox never returns one notification.
+type slowInbox struct {
+	sendpolicy.Inbox
+	slow notify.ID
+}
+
+func (s slowInbox) Notification(ctx context.Context, userID string, id notify.ID) (inbox.Notification, bool, error) {
+	if id == s.slow {
+		<-ctx.Done()
+	}
+
+	return s.Inbox.Notification(ctx, userID, id)
+}
+
 func TestASlowLookupOfALaterFallbackHoldsNoEarlierEventBack(t *testing.T) {
 	w := newWorldAt(t, redistest.Start(t).Addr, 7, 8)
-	w.mark = func(_ context.Context, drafts []notify.Draft) {
-		if drafts[0].Urgency != notify.UrgencyNormal {
-			<-t.Context().Done()
-		}
-	}
+	f := w.node()
+	f.sources.Inbox = slowInbox{Inbox: f.sources.Inbox, slow: w.ids[8]}
 	keys := broker.Fallbacks(redisx.Keyspace{})
 	both := []delayed.Addition{{UserID: "alice", Text: "1a20 f:7"}, {UserID: "alice", Text: "1a21 f:8"}}
 	if err := errors.Join(keys.Add(t.Context(), w.rdb, both)...); err != nil {
 		t.Fatal(err)
 	}
-	w.run(w.node())
+	w.run(f)
 	if got := next(t, w); got != "event alice 7" {
 		t.Error(got)
 	}

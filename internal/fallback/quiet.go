@@ -118,8 +118,9 @@ func (p *postponed) ring(ctx context.Context, userID string, now time.Time) erro
 
 // quietUntil returns when a user's stored and fetched quiet hours have both ended, zero if they have.
 func (f *Fallback) quietUntil(ctx context.Context, userID string) (end time.Time, _ error) {
-	if f.d.QuietUntil != nil {
-		end = f.d.QuietUntil(ctx, userID)
+	if f.d.Preferences != nil {
+		fetched, _ := f.d.Preferences(ctx, userID)
+		end = fetched.QuietUntil(time.Now())
 	}
 
 	choice, _, err := f.preferences.ReadUser(ctx, userID, false)

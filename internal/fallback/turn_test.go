@@ -185,18 +185,9 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t, redistest.Start(t).Client())
 	const always = `{"quietHours":{"from":"00:00","to":"24:00"}}`
-	var end atomic.Int64 // of the fetched quiet hours, Unix ms
-	end.Store(time.Now().Add(time.Hour).UnixMilli())
-	until := func(_ context.Context, userID string) (t time.Time) {
-		if end := time.UnixMilli(end.Load()); userID == "fetched" && time.Now().Before(end) {
-			return end
-		}
-		return t
-	}
-	mark := func(ctx context.Context, drafts []notify.Draft) {
-		for i := range drafts {
-			drafts[i].Quiet = !until(ctx, drafts[i].UserID).IsZero()
-		}
+	var awake atomic.Bool
+	preferences := func(_ context.Context, userID string) (recipients.Preferences, error) {
+		return recipients.Preferences{QuietHours: quietIf(userID == "fetched" && !awake.Load())}, nil
 	}
 	o.prefer("stored", always)
 	o.prefer("asleep", always)
@@ -205,7 +196,7 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 		o.publish(user, "x", byPager)
 		o.publish(user, "y", pagerDigest)
 	}
-	f := o.run(o.node(Deps{Mark: mark, QuietUntil: until}, o.pager))
+	f := o.run(o.node(Deps{Preferences: preferences}, o.pager))
 	await.True(t, "all to be put aside, with one alarm for each user", func() bool {
 		var alarms []string
 		for _, key := range o.rdb.Keys(t.Context(), delivery.MainPartition.PostponedName()+":*").Val() {
@@ -217,7 +208,7 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 			len(alarms) == 3 && !slices.ContainsFunc(alarms, func(a string) bool { return !strings.HasSuffix(a, " ") })
 	})
 	o.prefer("stored", `{}`)
-	end.Store(time.Now().Add(1500 * time.Millisecond).UnixMilli())
+	awake.Store(true)
 	o.b.Preferences().TellQuietChange(t.Context(), "fetched")
 	if got := o.pager.await(t, 4); !slices.Equal(slices.Sorted(slices.Values(got)), []string{"fetched", "fetched", "stored", "stored"}) {
 		t.Errorf("sent to %q", got)
@@ -225,6 +216,37 @@ func TestTheEndOfQuietHoursWakesMessagesAndDigests(t *testing.T) {
 	if o.must(f.ForgetTraced(t.Context(), "asleep", everywhere)); o.rdb.Exists(t.Context(), f.postponed[delivery.MainPartition].key("asleep")).Val() != 0 {
 		t.Error("an erased user's messages are left")
 	}
+}
+
+func TestAnAlarmIsSetForTheEndOfFetchedQuietHours(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, redistest.Start(t).Client())
+
+	now := time.Now().UTC().Truncate(quietPause).Add(quietPause)
+	end := now.Add(5 * time.Minute)
+	f := o.node(Deps{Preferences: func(context.Context, string) (recipients.Preferences, error) {
+		hours := recipients.QuietHours{From: now.Add(-time.Hour).Format("15:04"), To: end.Format("15:04"), Timezone: "UTC"}
+		return recipients.Preferences{QuietHours: &hours}, nil
+	}}, o.pager)
+
+	o.publish("alice", "x", `"kind":"k"`)
+	o.rdb.ZAdd(t.Context(), f.postponed[delivery.MainPartition].key("alice"), redis.Z{Score: float64(end.Add(time.Hour).UnixMilli()), Member: "pager 2 1 x"})
+	f.postponed[delivery.MainPartition].handleAlarm(t.Context(), delayed.Entry{UserID: "alice", Added: now.UnixMilli()})
+
+	if got := o.alarms(); len(got) != 1 || !got[0].Equal(end) {
+		t.Errorf("the alarms are at %v, want one at %v", got, end)
+	}
+}
+
+// alarms returns when the alarms for postponed messages are due.
+func (o *office) alarms() (times []time.Time) {
+	for _, key := range o.rdb.Keys(o.Context(), delivery.MainPartition.PostponedName()+":*").Val() {
+		for _, alarm := range o.rdb.ZRangeWithScores(o.Context(), key, 0, -1).Val() {
+			times = append(times, time.UnixMilli(int64(alarm.Score)))
+		}
+	}
+
+	return times
 }
 
 // A member that comes late, or the timer of a longer digest, adds the timer again.
@@ -320,14 +342,14 @@ func TestAUsersAlarmsRingInTurn(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t, redistest.Start(t).Client())
 	var ringing, rung atomic.Int64
-	f := o.node(Deps{QuietUntil: func(ctx context.Context, _ string) time.Time {
+	f := o.node(Deps{Preferences: func(ctx context.Context, _ string) (recipients.Preferences, error) {
 		if ringing.Add(1) > 1 {
 			t.Error("two alarms ring together")
 		}
 		o.rdb.Ping(ctx)
 		ringing.Add(-1)
 		rung.Add(1)
-		return time.Time{}
+		return recipients.Preferences{}, nil
 	}}, o.pager)
 	o.publish("alice", "x", `"kind":"k"`)
 	for node := range 8 {

@@ -50,7 +50,7 @@ func TestAHealthyBackendNeverFailsOpen(t *testing.T) {
 			if i < 5 {
 				drafts = draftsFor(fmt.Sprint(i, "-"), 1000)
 			}
-			publishes.Go(func() { d.Mark(t.Context(), drafts) })
+			publishes.Go(func() { d.Apply(t.Context(), drafts) })
 		}
 		publishes.Wait()
 		if s := d.Stats(); s != (Stats{Muted: 5500}) {
@@ -87,7 +87,7 @@ func TestABackendThatHangsIsNotAskedForEveryone(t *testing.T) {
 		d := New(mutingAfter(func(string) time.Duration { requests.Add(1); return time.Duration(delay.Load()) }), Options{})
 		var publishes sync.WaitGroup
 		for range 10 {
-			publishes.Go(func() { d.Mark(t.Context(), draftsFor("", 1000)) })
+			publishes.Go(func() { d.Apply(t.Context(), draftsFor("", 1000)) })
 		}
 		publishes.Wait()
 		if s := d.Stats(); s.FailedOpen != 10_000 || requests.Load() > 10*maxRequests {
@@ -106,7 +106,7 @@ func TestALongQueueIsOverloadAndNoReasonToFailOpen(t *testing.T) {
 		var publishes sync.WaitGroup
 		publish := func(prefix string, n int) {
 			for _, draft := range draftsFor(prefix, n) {
-				publishes.Go(func() { d.Mark(t.Context(), []notify.Draft{draft}) })
+				publishes.Go(func() { d.Apply(t.Context(), []notify.Draft{draft}) })
 			}
 			time.Sleep(time.Second)
 		}

@@ -47,17 +47,10 @@ func (s *Store) Zone(ctx context.Context, userID string) *time.Location {
 // Now returns the moment of the choice, by Redis's clock.
 func (c *Choice) Now() time.Time { return c.now }
 
-// QuietUntil is Preferences.QuietUntil for a user's fetched preferences, now. Like Mark it fails open.
+// QuietUntil is Preferences.QuietUntil for a user's fetched preferences, now. It ignores a failed request.
 func (d *Directory) QuietUntil(ctx context.Context, userID string) time.Time {
 	p, _ := d.Preferences(ctx, userID)
 	return p.QuietUntil(d.o.Now())
-}
-
-// Zone returns the time zone of a user's fetched quiet hours, or nil if there is none.
-func (d *Directory) Zone(ctx context.Context, userID string) (*time.Location, error) {
-	p, err := d.Preferences(ctx, userID)
-
-	return p.QuietZone(), err
 }
 
 // QuietZone returns the time zone of the quiet hours, or nil if there is none.

@@ -138,12 +138,11 @@ func (d *Directory) Read(userID string, body []byte) (Preferences, error) {
 	return p, err
 }
 
-// Mark sets Skip and Quiet of drafts by their recipients' preferences. A draft whose recipient's
-// preferences are not available is left unchanged. If the backend hangs, Mark returns after about
+// Apply sets Skip and Quiet of drafts by their recipients' preferences. A draft whose recipient's
+// preferences are not available is left unchanged. If the backend hangs, Apply returns after about
 // twice Options.Timeout.
-func (d *Directory) Mark(ctx context.Context, drafts []notify.Draft) { d.Apply(ctx, drafts) }
-
-// Apply is Mark. It returns for each draft whether it failed open, or nil if none did. If ctx ends,
+//
+// It returns for each draft whether it failed open, or nil if none did. If ctx ends,
 // drafts are left unchanged without that, and must not be delivered.
 func (d *Directory) Apply(ctx context.Context, drafts []notify.Draft) (failedOpen []bool) {
 	of := make(map[string][]int, len(drafts))

@@ -109,7 +109,7 @@ func TestMarksDraftsByPreferences(t *testing.T) {
 		{UserID: "unknown", Kind: "muted"},
 		{UserID: "broken", Kind: "muted"},
 	}
-	d.Mark(t.Context(), drafts)
+	d.Apply(t.Context(), drafts)
 	for i, want := range []struct {
 		skip  notify.Skip
 		quiet bool
@@ -124,7 +124,7 @@ func TestMarksDraftsByPreferences(t *testing.T) {
 	if n := asked.Load(); n != 3 {
 		t.Errorf("%d lookups for 3 users", n)
 	}
-	d.Mark(t.Context(), nil)
+	d.Apply(t.Context(), nil)
 }
 
 // The lookups of a thousand recipients run a few at a time. A slow lookup does not affect
@@ -146,7 +146,7 @@ func TestLookupsAreLimitedInNumberAndTime(t *testing.T) {
 	for i := range 999 {
 		drafts = append(drafts, notify.Draft{UserID: fmt.Sprint("user", i)})
 	}
-	d.Mark(t.Context(), drafts)
+	d.Apply(t.Context(), drafts)
 	if s := d.Stats(); s.Muted != 999 || s.FailedOpen != 1 || drafts[0].Skip != 0 {
 		t.Errorf("%+v", s)
 	}

@@ -110,7 +110,7 @@ func (it *Item) applyPreferences(r *Recipient) {
 	it.Paused = it.Event == nil && it.obeysPause(it) // for a group, messageVerdict decides this for the whole message
 
 	if r.Fetched != nil {
-		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.Choice.Now())
+		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.now())
 	}
 }
 
@@ -128,9 +128,11 @@ func EventIDs(items []*Item) []notify.ID {
 type Recipient struct {
 	Choice    *recipients.Choice
 	Contact   recipients.Contact
-	Fetched   *recipients.Preferences // the preferences from the app's backend, if FactLoader.Fetched is set
+	Fetched   *recipients.Preferences // the preferences from the app's backend, if it has returned any
 	Retention time.Duration
 	Kept      time.Duration // how long notifications are kept now; less than Retention if a lack of memory has shortened it
+
+	FetchError error // why the app has not returned the preferences
 
 	ZoneIsUnknown bool           // the app has not responded, so Zone is a guess; set by FactLoader.LoadZone
 	fetchedZone   *time.Location // set by FactLoader.LoadZone, unless the user has a stored zone

@@ -48,17 +48,9 @@ type FactLoader struct {
 	// sender finds that out when it tries to send.
 	NoReceiver func(ctx context.Context, channel string) bool
 
-	// The functions Mark and Fetched both supply the user's preferences from the app's backend. The sender uses Mark,
-	// which evaluates the preferences for the current time, and stores the result in each draft's Skip and Quiet
-	// fields. A forecast uses Fetched, which returns the preferences themselves, so that they can be evaluated for
-	// later times.
-	Mark    func(ctx context.Context, drafts []notify.Draft)
-	Fetched func() *recipients.Preferences
-
-	// FetchZone returns the time zone of the quiet hours in the app's backend, or nil if there is none. Windows must be
-	// set with it.
-	FetchZone func(ctx context.Context, userID string) (*time.Location, error)
-	Windows   *digests.Store
+	// Fetch returns the user's preferences from the app's backend. Windows must be set with it.
+	Fetch   func(ctx context.Context, userID string) (recipients.Preferences, error)
+	Windows *digests.Store
 }
 
 // Decide loads the facts of one user's candidates, and returns their verdicts.
@@ -97,7 +89,7 @@ func (s *FactLoader) Load(ctx context.Context, candidates ...*Candidate) error {
 		}
 	}
 
-	for _, load := range []func(context.Context, []*Item) error{s.loadDiscards, s.loadAudience, s.loadMarks, s.loadRecipient} {
+	for _, load := range []func(context.Context, []*Item) error{s.loadDiscards, s.loadAudience, s.loadRecipient} {
 		items := neededItems(candidates...)
 		if len(items) == 0 {
 			return nil
@@ -241,37 +233,13 @@ func (s *FactLoader) loadAudience(ctx context.Context, items []*Item) (err error
 	return nil
 }
 
-func (s *FactLoader) loadMarks(ctx context.Context, items []*Item) error {
-	if s.Mark == nil {
-		return nil
-	}
-
-	var drafts []notify.Draft
-	draftOf := func(it *Item) int {
-		return slices.IndexFunc(drafts, func(d notify.Draft) bool { return d.Kind == it.Kind && d.Urgency == it.Urgency })
-	}
-
-	places := make([]int, len(items))
-	for i, it := range items {
-		if draftOf(it) < 0 {
-			drafts = append(drafts, notify.Draft{UserID: it.UserID, Kind: it.Kind, Urgency: it.Urgency})
-		}
-		places[i] = draftOf(it)
-	}
-
-	s.Mark(ctx, drafts)
-
-	for i, it := range items {
-		it.Fetched.Quiet = drafts[places[i]].Quiet
-		if drafts[places[i]].Skip != 0 {
-			it.Fetched.Muted = delivery.Backend
-		}
-	}
-
-	return ctx.Err() // Mark leaves the drafts as they are if ctx ends
-}
-
 func (s *FactLoader) loadRecipient(ctx context.Context, items []*Item) error {
+	// The app may be slow, so ask it before reading what is stored.
+	recipient := s.FetchRecipient(ctx, items[0].UserID)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
 	labels := make([]notify.Labels, len(items))
 	for i, it := range items {
 		labels[i] = it.Labels
@@ -289,10 +257,10 @@ func (s *FactLoader) loadRecipient(ctx context.Context, items []*Item) error {
 		return err
 	}
 
-	recipient := &Recipient{Choice: &choice, Contact: contact, Retention: s.Inbox.Retention(), Kept: s.KeptFor()}
-	if s.Fetched != nil {
-		recipient.Fetched = s.Fetched()
-	}
+	recipient.Choice = &choice
+	recipient.Contact = contact
+	recipient.Retention = s.Inbox.Retention()
+	recipient.Kept = s.KeptFor()
 
 	if len(choice.PausedDays) > 0 || slices.ContainsFunc(items, needsContact) {
 		s.LoadZone(ctx, items[0].UserID, recipient)

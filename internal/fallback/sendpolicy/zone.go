@@ -7,19 +7,31 @@ import (
 	"herald/internal/recipients"
 )
 
+// FetchRecipient returns a recipient that has only the preferences from the app's backend, or the reason why it lacks them.
+func (s *FactLoader) FetchRecipient(ctx context.Context, userID string) *Recipient {
+	if s.Fetch == nil {
+		return &Recipient{}
+	}
+
+	fetched, err := s.Fetch(ctx, userID)
+	if err != nil {
+		return &Recipient{FetchError: err}
+	}
+
+	return &Recipient{Fetched: &fetched}
+}
+
 // LoadZone gives a recipient who has no stored time zone the zone of their quiet hours in the app's backend. If the
 // backend does not respond, it uses the offset with which a waiting daily or weekly digest was planned, so that this
 // digest keeps its time.
 func (s *FactLoader) LoadZone(ctx context.Context, userID string, r *Recipient) {
 	_, source := r.Choice.FindZone(r.Contact)
-	if s.FetchZone == nil || source != recipients.ZoneByDefault {
+	if s.Fetch == nil || source != recipients.ZoneByDefault {
 		return
 	}
 
-	var err error
-
-	r.fetchedZone, err = s.FetchZone(ctx, userID)
-	if err == nil {
+	if r.Fetched != nil {
+		r.fetchedZone = r.Fetched.QuietZone()
 		return
 	}
 

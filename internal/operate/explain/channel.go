@@ -280,12 +280,12 @@ func (e *Explainer) fetchedPreferences(ctx context.Context, userID string) *reci
 	return &p
 }
 
-// fetchedZone is sendpolicy.FactLoader.FetchZone.
-func (f *facts) fetchedZone(context.Context, string) (*time.Location, error) {
+// fetch is sendpolicy.FactLoader.Fetch.
+func (f *facts) fetch(context.Context, string) (recipients.Preferences, error) {
 	fetched := f.fetched()
 	if fetched == nil {
-		return nil, errors.New("the app has not responded")
+		return recipients.Preferences{}, errors.New("the app has not responded")
 	}
 
-	return fetched.QuietZone(), nil
+	return *fetched, nil
 }

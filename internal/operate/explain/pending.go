@@ -293,7 +293,7 @@ func (e *Explainer) storedUnless(ctx context.Context, f *facts, t *trail, channe
 
 func (e *Explainer) factLoader(f *facts) *sendpolicy.FactLoader {
 	s := &sendpolicy.FactLoader{
-		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Fetched: f.fetched, Flood: e.Flood,
+		Inbox: e.Broker.Boxes(), Preferences: e.Broker.Preferences(), Workspaces: e.Workspaces, Flood: e.Flood,
 		Kept: e.Kept, LogLength: e.LogLength, QuietSummary: e.QuietSummary, Channels: e.Channels, Windows: e.Digests,
 		Served: func(ctx context.Context, name string) (bool, error) {
 			return !e.channelFacts(ctx, f, name).unserved, nil
@@ -301,7 +301,7 @@ func (e *Explainer) factLoader(f *facts) *sendpolicy.FactLoader {
 		NoReceiver: func(ctx context.Context, name string) bool { return e.channelFacts(ctx, f, name).noReceiver },
 	}
 	if e.Preferences != nil && e.Digests != nil {
-		s.FetchZone = f.fetchedZone
+		s.Fetch = f.fetch
 	}
 	if e.Sending != nil {
 		s.Discarded = e.Sending.Discarded
