@@ -97,7 +97,8 @@ func (f *Fallback) failOutlived(
 	var outlived []*sendpolicy.Verdict
 
 	for _, v := range f.oldItems(verdicts) {
-		if v.Reason != delivery.Removed || dueTime(v, window).After(time.UnixMilli(int64(v.ID)).Add(f.boxes.Retention())) {
+		wasDue := dueTime(v, window).Before(time.UnixMilli(int64(v.ID)).Add(f.boxes.Retention()))
+		if v.Reason != delivery.Removed || !wasDue {
 			continue
 		}
 

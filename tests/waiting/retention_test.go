@@ -154,6 +154,7 @@ func TestOnlyWhatWasDueFailsAfterTheRetention(t *testing.T) {
 
 	id := d.notify(`"message":"Held by quiet hours"`, always)
 	d.notify(`"message":"Not due","fallback":{"after":"3h","via":["email"]}`)
+	d.notify(`"message":"Due as it ends","fallback":{"after":"2h","via":["email"]}`)
 	d.notify(`"message":"Its digest is not due","fallback":{"after":1,"via":["email"],"digest":"3h"}`)
 
 	d.pass(time.Minute)
