@@ -9318,8 +9318,9 @@ components:
           maxLength: 128
         collapseKey:
           description: |
-            Makes this notification replace the user's unread notification that has the same key.
-            Use it for a status where only the latest value matters. It can have at most 64 bytes.
+            Makes this notification replace the user's unread notification that has the same key
+            and the same `workspace`. Use it for a status where only the latest value matters. It
+            can have at most 64 bytes.
 
             Open connections first get a `recall` frame for the old notification.
           type: [string, integer, 'null']

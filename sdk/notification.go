@@ -53,7 +53,7 @@ type Notification struct {
 	// Your name for this event within the resource, such as "comment:9". It requires About.
 	Ref string `json:"ref,omitzero"`
 
-	// Makes the notification replace the user's unread notification with the same key.
+	// Makes the notification replace the user's unread one with the same key and workspace.
 	CollapseKey string `json:"collapseKey,omitzero"`
 
 	// Combines the notification with similar ones into one inbox item.

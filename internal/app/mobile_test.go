@@ -100,7 +100,7 @@ func TestEveryKindOfFallbackReachesPhones(t *testing.T) {
 	gatewaytest.SetClock(t, g, clock, 72*time.Minute)
 
 	p := awaitPush(t, ios.Service, ios.Token("plain"), 1)
-	if got := fmt.Sprint(p.Title, p.Text, p.Badge, p.Collapse, p.Data); got != `TX2cmap[body:{"id":"`+plain+`","kind":"order","url":"/u","workspace":"acme"} id:`+plain+" kind:order url:/u workspace:acme]" {
+	if got := fmt.Sprint(p.Title, p.Text, p.Badge, p.Data); got != `TX2 map[body:{"id":"`+plain+`","kind":"order","url":"/u","workspace":"acme"} id:`+plain+" kind:order url:/u workspace:acme]" {
 		t.Errorf("the push is %s", got)
 	}
 	for userID, want := range map[string]string{"hidden": "T 1", "later": "T 1", "member": "T 1", "locked": "T 1", "group": "T 1", "digest": "T (+1) 2"} {

@@ -205,6 +205,16 @@ type Content struct {
 	Message     json.RawMessage
 }
 
+// ScopedKey returns what the notification shares with the ones that it replaces: its collapse key and its workspace. It
+// is "" without a collapse key. A group's key covers its workspace already.
+func (c Content) ScopedKey() string {
+	if c.CollapseKey == "" || c.Workspace == "" || c.Group != nil {
+		return c.CollapseKey
+	}
+
+	return c.CollapseKey + "\x00" + c.Workspace
+}
+
 // Content decodes the message's frame.
 func (m Message) Content() (c Content, _ error) {
 	if err := json.Unmarshal([]byte(m.Frame), &c); err != nil {

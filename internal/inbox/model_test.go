@@ -221,6 +221,7 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			}
 			if rng.IntN(3) == 0 {
 				d.CollapseKey = []string{"a", `"\`, "é"}[rng.IntN(3)]
+				d.Workspace = []string{"", "acme", `"\`}[rng.IntN(3)]
 			} else if rng.IntN(2) == 0 {
 				d.Workspace, d.Group = someGroup(rng)
 			}
@@ -236,6 +237,9 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 			}
 			m.ids[r.ID] = true
 			key := d.CollapseKey
+			if key != "" {
+				key += " in " + d.Workspace
+			}
 			if d.Group != nil {
 				key = m.addEvent(&d, r.ID, now, b.o.LogRetention)
 			}

@@ -52,6 +52,9 @@ func (m *spacesModel) publish() {
 	}
 	e.ID = publish(m.t, m.b, d)[0].ID
 	m.workspaces[e.ID] = d.Workspace
+	if d.CollapseKey != "" {
+		d.CollapseKey += " in " + d.Workspace
+	}
 	m.Add(e, d.CollapseKey, m.now)
 	m.must(nil, m.TrimTo(storedFrames(m.t, m.b, "u"), m.now))
 }

@@ -27,7 +27,7 @@ type user struct {
 	mutedKinds  []string // of the direct notifications that were skipped
 	mutedCopies []*broadcast
 	announced   map[*broadcast]bool
-	keyed       map[string]int // by collapse key, the number of the newest draft that the user has got
+	keyed       map[string]int // by draft.scopedKey, the number of the newest draft that the user has got
 	scheduled   []*plan        // in the order of delivery
 	quiet       bool           // it is in the user's quiet hours
 	waits       bool           // these hold a notification back
@@ -97,6 +97,8 @@ func (u *user) wants(d draft) bool {
 	return d.kind != "tips"
 }
 
+func (d draft) scopedKey() string { return d.collapseKey + " in " + d.workspace }
+
 // receive reports whether the user wanted it.
 func (u *user) receive(d draft, of *broadcast) bool {
 	if !u.wants(d) || u.mutesThingOf(d) {
@@ -108,9 +110,9 @@ func (u *user) receive(d draft, of *broadcast) bool {
 		return false
 	}
 	fresh := &item{event: event{draft: d, of: of}, published: d.number, copied: of != nil, quiet: u.quiet && !d.urgent}
-	u.waits, u.keyed[d.collapseKey] = fresh.quiet, d.number
+	u.waits, u.keyed[d.scopedKey()] = fresh.quiet, d.number
 	u.items = slices.DeleteFunc(u.items, func(old *item) bool {
-		sameKey := d.collapseKey != "" && old.collapseKey == d.collapseKey
+		sameKey := d.collapseKey != "" && old.scopedKey() == d.scopedKey()
 		sameGroup := d.groupKey != "" && old.groupKey == d.groupKey && old.thing() == d.thing()
 		old.closed = old.closed || (sameGroup && old.wouldLoseTo(d))
 		replaced := !old.read && !old.closed && (sameKey || sameGroup)
@@ -150,8 +152,8 @@ func (u *user) follow(b *broadcast) {
 
 // outdates reports whether something newer has an announcement's collapse key, so that the user gets no copy.
 func (u *user) outdates(name string, b *broadcast, later []*broadcast) bool {
-	return b.collapseKey != "" && (u.keyed[b.collapseKey] > b.number || slices.ContainsFunc(later, func(l *broadcast) bool {
-		return l.collapseKey == b.collapseKey && !slices.Contains(l.except, name)
+	return b.collapseKey != "" && (u.keyed[b.scopedKey()] > b.number || slices.ContainsFunc(later, func(l *broadcast) bool {
+		return l.scopedKey() == b.scopedKey() && !slices.Contains(l.except, name)
 	}))
 }
 

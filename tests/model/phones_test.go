@@ -136,8 +136,9 @@ func (o *owner) publish() {
 		fields["group"] = object{"key": "a", "actor": object{"id": o.oneOf("Ana", "Bo")}}
 		p.series = "group in " + workspace
 	case 2, 3:
-		p.series = o.oneOf("a", "group:a") // neither is the group
-		fields["collapseKey"] = p.series
+		key := o.oneOf("a", "group:a") // neither is the group
+		fields["collapseKey"] = key
+		p.series = key + " in " + workspace
 	case 4, 5:
 		fields["fallback"] = fallback(1)
 	}

@@ -64,7 +64,7 @@ func (y *year) notifyOf(u *user, e inboxmodel.Entry) {
 		y.receive(u, e, key)
 	case "build":
 		body["collapseKey"] = key
-		y.receive(u, e, key)
+		y.receive(u, e, key+" in "+workspaceOf(y.day))
 	case "offer":
 		ttl := days(1 + y.random.IntN(20))
 		body["ttl"] = ttl.String()

@@ -5,7 +5,8 @@
  *
  * @param {import('./list.js').Item} n
  */
-const lineageOf = ({group, collapseKey, workspace, about}) => (group ? JSON.stringify([group.key, workspace, about]) : collapseKey);
+const lineageOf = ({group, collapseKey, workspace, about}) =>
+  (group ? JSON.stringify([group.key, workspace, about]) : collapseKey && JSON.stringify([collapseKey, workspace]));
 
 /** Holds new notifications back while rows must not move, and counts those that the user has yet to come to. */
 export class Arrivals {

@@ -33,7 +33,7 @@ export class Toasts {
    */
   show(arrived) {
     const replaced = (/** @type {Notification} */ n, /** @type {number} */ i) => {
-      const next = n.collapseKey && arrived.slice(i + 1).find(({collapseKey}) => collapseKey === n.collapseKey);
+      const next = n.collapseKey && arrived.slice(i + 1).find((later) => later.collapseKey === n.collapseKey && later.workspace === n.workspace);
 
       return next && next.group?.count !== 1; // a group's first event replaces nothing
     };

@@ -142,7 +142,7 @@ func threadOf(l Letter) string {
 	if l.aboutOneResource() {
 		resource := notify.LabelsOf(l.Frames[0]).Thing()
 
-		// No collapse key can contain a NUL, so this key never equals a collapse key.
+		// No collapse key can begin with a NUL, so this key never equals a collapse key.
 		return "\x00" + resource.Workspace + "\x00" + resource.About
 	}
 	if len(l.Frames) != 1 || l.Count > 1 {
@@ -152,7 +152,7 @@ func threadOf(l Letter) string {
 	// Ignore a damaged frame here, because Render reports it.
 	content, _ := delivery.Message{Frame: l.Frames[0]}.Content()
 
-	return content.CollapseKey // a group also has a collapse key
+	return content.ScopedKey() // a group also has a collapse key
 }
 
 // setThread makes all emails of a thread refer to the same root Message-ID. No email actually has that ID, so Herald

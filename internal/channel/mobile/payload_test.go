@@ -171,6 +171,19 @@ func TestTagsDifferUnlessOnePushReplacesTheOther(t *testing.T) {
 	}
 }
 
+func TestACollapseKeyHasATagForEachWorkspace(t *testing.T) {
+	seen := map[string]bool{}
+
+	for _, workspace := range []string{"", "acme", "beta"} {
+		tag, _ := tagOf(delivery.Message{}, delivery.Content{CollapseKey: "build", Workspace: workspace})
+		if seen[tag] || !appleCollapseID.MatchString(tag) || (tag == "build") != (workspace == "") {
+			t.Errorf("the tag in %q is %q", workspace, tag)
+		}
+
+		seen[tag] = true
+	}
+}
+
 // FCM keeps only four collapse keys for an offline phone.
 func TestASingleItemHasNoCollapseKeyOnAndroid(t *testing.T) {
 	for _, series := range []bool{false, true} {

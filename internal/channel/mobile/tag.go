@@ -10,8 +10,8 @@ import (
 )
 
 // tagOf names what a push stands for, so that it replaces only the earlier pushes of that digest, group or item. A
-// tag includes the user, because a phone keeps its former user's pushes. A publisher's collapse key stays as it is,
-// as release 0.4.0 sends it. series is false if only a retry has the same tag.
+// tag includes the user, because a phone keeps its former user's pushes. A publisher's collapse key without a workspace
+// stays as it is, as release 0.4.0 sends it. series is false if only a retry has the same tag.
 func tagOf(m delivery.Message, c delivery.Content) (tag string, series bool) {
 	switch {
 	case m.Digest != nil:
@@ -20,10 +20,10 @@ func tagOf(m delivery.Message, c delivery.Content) (tag string, series bool) {
 		return hashed(m.UserID + "\x00group " + m.PushKey(c.CollapseKey)), true
 	case c.CollapseKey == "":
 		return hashed(fmt.Sprint(m.UserID, "\x00item ", m.ID)), false
-	case appleCollapseID.MatchString(c.CollapseKey):
+	case appleCollapseID.MatchString(c.ScopedKey()):
 		return c.CollapseKey, true
 	}
-	return hashed(c.CollapseKey), true
+	return hashed(c.ScopedKey()), true
 }
 
 var appleCollapseID = regexp.MustCompile(`^[!-~]{1,64}$`)

@@ -38,7 +38,7 @@ func (c channel) Send(ctx context.Context, m delivery.Message) (list []delivery.
 	}
 	span := c.tracer.Step(tracing.Push, notify.TraceParentOf(m.Frame), time.Now())
 	n := Notification{
-		ID: m.ID, Kind: content.Kind, Message: content.Message, Urgency: m.Urgency, CollapseKey: m.PushKey(content.CollapseKey), TTL: m.TTL,
+		ID: m.ID, Kind: content.Kind, Message: content.Message, Urgency: m.Urgency, CollapseKey: m.PushKey(content.ScopedKey()), TTL: m.TTL,
 		Workspace: content.Workspace, About: notify.LabelsOf(m.Frame).About, Broadcast: content.Broadcast, Group: content.Group,
 	}
 	if m.Digest != nil {

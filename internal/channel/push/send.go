@@ -42,7 +42,7 @@ import (
 //   - data in the body: id, kind, workspace, broadcast, group and push.data; for a digest, digest with window,
 //     count, first and last
 //   - TTL, Urgency: the remaining ttl, from 1 s to 28 days and by default one day; the notification's urgency
-//   - Topic: a hash of the collapseKey, the group and its workspace, the digest or the id
+//   - Topic: a hash of the collapseKey or group with its workspace, or of the digest or the id
 //   - VAPID token: one per service and six hours, shared by all nodes
 
 // Notification is what to send. Only Message is required.

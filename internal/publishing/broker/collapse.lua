@@ -1,8 +1,8 @@
--- Collapse keys: a notification replaces the user's unread one with the same key. collapseKey is as
--- inbox.CollapseName returns it.
+-- Collapse keys: a notification replaces the user's unread one with the same key in the same workspace.
+-- collapseKey is as inbox.ScopedCollapseName returns it.
 
 --#include start.lua inbox/inbox.lua inbox/edits.lua inbox/changeset.lua inbox/tidy.lua inbox/remove.lua
---#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK MAXLEN
+--#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK MAXLEN GROUP_MARK
 --#fields user collapseKey?
 
 -- By log, what group.lua has just looked up: { collapseKey, box, old, entry }, where old is the id that had the
@@ -27,6 +27,46 @@ local function holderOfKey(n)
   return score and score - COLLAPSE * WIDTH
 end
 
+-- Returns the name under which the index should have an entry that it has led to. Release 0.13.0 and earlier ones index
+-- a key without its workspace.
+local function scopedName(n, entry)
+  if string.sub(n.collapseKey, 1, #GROUP_MARK) == GROUP_MARK then
+    return n.collapseKey
+  end
+
+  local frame = entry[2][FRAME]
+  local head = string.sub(frame, 1, string.find(frame, ',"message":', 1, true) + 1)
+  return string.match(n.collapseKey, '^[^"]*') .. (string.match(head, ',"workspace":(".-)","') or '')
+end
+
+-- Removes the notification old in favor of id, if it is unread and has the same workspace.
+local function removeUnread(n, id, old, known)
+  local box = known.box or openInbox(n, SHARDED)
+  local last = newest[n.log]
+  box.last, box.seq, box.length = last.id + 0, last.seq, box.length and box.length + last.seq - box.seq
+  local read, archived = standing(box, old, markOf(box, old))
+  if read or archived then
+    return
+  end
+
+  tidy(box, true)
+  local entry = old ~= box.oldest and known.entry or entryOf(box, old)
+  if not entry then
+    return
+  end
+
+  local name = scopedName(n, entry)
+  if name ~= n.collapseKey then -- its own workspace must still find it
+    redis.call('ZADD', n.changes, 'NX', digits(COLLAPSE * WIDTH + old), 'k' .. name)
+    return
+  end
+
+  local coming = id == box.last and 1 or countAfter(box, id - 1) -- the new one and the rest of its request, which clients get next
+  local unread, unseen = remove(box, old, entry, id)
+  local quiet = n.quiet and ',"quiet":true' or ''
+  tell(box, '{"type":"recall","id":' .. digits(old) .. quiet .. tail(id - 1, unread - coming, unseen - coming))
+end
+
 -- Gives the collapse key to the notification that was stored as id, and removes the one that had it, if that
 -- is unread and keepsOlder (split.lua) is not set. known is from lookedUp, or empty.
 local function replaceOlder(n, id, known, keepsOlder)
@@ -45,23 +85,14 @@ local function replaceOlder(n, id, known, keepsOlder)
   if old and keepsOlder then -- for WasSplit in digests/follow.go; it is forgotten as the older one's key would be
     redis.call('ZADD', n.changes, digits(COLLAPSE * WIDTH + old), 'k' .. n.collapseKey .. ' split')
   end
-  if not old or old == id or keepsOlder then
-    return
+  if old and old ~= id and not keepsOlder then
+    removeUnread(n, id, old, known)
   end
-  local box = known.box or openInbox(n, SHARDED)
-  local last = newest[n.log]
-  box.last, box.seq, box.length = last.id + 0, last.seq, box.length and box.length + last.seq - box.seq
-  local read, archived = standing(box, old, markOf(box, old))
-  if read or archived then
-    return
-  end
-  tidy(box, true)
-  local entry = old ~= box.oldest and known.entry or entryOf(box, old)
-  if entry then
-    local coming = id == box.last and 1 or countAfter(box, id - 1) -- the new one and the rest of its request, which clients get next
-    local unread, unseen = remove(box, old, entry, id)
-    local quiet = n.quiet and ',"quiet":true' or ''
-    tell(box, '{"type":"recall","id":' .. digits(old) .. quiet .. tail(id - 1, unread - coming, unseen - coming))
+
+  local key = string.match(n.collapseKey, '^(.-)"')
+  local unscoped = key and redis.call('ZSCORE', n.changes, 'k' .. key)
+  if unscoped then
+    removeUnread(n, id, unscoped - COLLAPSE * WIDTH, {})
   end
 end
 

@@ -148,7 +148,7 @@ func (n row) Value(name string) string {
 	case "editable":
 		return redisx.Flag(d.About != "" && strings.HasSuffix(r.guards[n.i].key, "}:scheduled"))
 	case "collapseKey":
-		return inbox.CollapseName(d.Replaces())
+		return inbox.ScopedCollapseName(d)
 	}
 
 	return b.keys.Named(d.UserID, name)

@@ -179,3 +179,16 @@ test('an action changes only what the reader saw, and undo restores exactly that
 
   assert.equal(failures.length, 0, `${failures.length} seeds fail:\n${failures.slice(0, 8).join('\n')}`);
 });
+
+test('a collapse key takes over only a row of its own workspace', () => {
+  const row = (id, workspace) => ({key: id, n: {id, workspace, collapseKey: 'build'}, read: false});
+  const arrivals = new Arrivals();
+  const free = {pointed: false, scrolled: false};
+
+  arrivals.admit([row(2, 'beta'), row(1, 'acme')], free);
+  arrivals.recalled(1);
+  arrivals.recalled(2);
+
+  const rows = arrivals.admit([row(5), row(4, 'acme'), row(3, 'beta')], free);
+  assert.deepEqual(rows.map(({key}) => key), [5, 1, 2]);
+});

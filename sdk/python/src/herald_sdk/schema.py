@@ -226,7 +226,7 @@ class Notification(_Message, _Except, total=False):
     ref: Union[str, int]
     """Your name for this event within the resource, such as `comment:9`. It requires `about`."""
     collapseKey: Union[str, int]
-    """Makes the notification replace the user's unread notification with the same key."""
+    """Makes the notification replace the user's unread one with the same key and workspace."""
     group: GroupEvent
     """Combines the notification with similar ones into one inbox item."""
     fallback: Union[Fallback, Sequence[Fallback]]

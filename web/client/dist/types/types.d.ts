@@ -54,7 +54,7 @@ export type Notification<Message = any> = {
     traceparent?: string;
     /**
      * If this is set, the notification replaces the user's unread notification that has
-     * the same key.
+     * the same key and workspace.
      */
     collapseKey?: string;
     /**
@@ -608,7 +608,7 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   ephemeral notifications.
  * @property {string} [traceparent] The W3C Trace Context of the request that sent the notification.
  * @property {string} [collapseKey] If this is set, the notification replaces the user's unread notification that has
- *   the same key.
+ *   the same key and workspace.
  * @property {EventGroup} [group] The events that the notification combines, if it is a group. A group also has a
  *   `collapseKey`, whose value you shouldn't interpret.
  * @property {string} [workspace] The workspace that the notification belongs to. A notification without one appears in

@@ -48,7 +48,7 @@ export interface Notification {
   about?: string | number | bigint;
   /** Your name for this event within the resource, such as `comment:9`. It requires `about`. */
   ref?: string | number | bigint;
-  /** Makes the notification replace the user's unread notification with the same key. */
+  /** Makes the notification replace the user's unread one with the same key and workspace. */
   collapseKey?: string | number;
   /** Combines the notification with similar ones into one inbox item. */
   group?: GroupEvent;
