@@ -1287,10 +1287,11 @@ paths:
         Replaces the stored preferences with the ones in the body. To change only some of them, use
         `PATCH`.
 
-        There are two exceptions:
+        There are three exceptions:
 
-        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
-          to `true` for its pattern.
+        - A switch, a muted kind or quiet hours that the user has set stay if the body omits them.
+        - An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+          kinds that it covers.
         - `emailSchedule`, `digestAt`, `timezone`, `pausedUntil`, `pausedDays` and `linked` keep
           their values unless the body includes them.
       security:
@@ -1360,10 +1361,11 @@ paths:
         Replaces the stored preferences for one workspace with the ones in the body. To change only
         some of them, use `PATCH`.
 
-        There are two exceptions:
+        There are three exceptions:
 
-        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
-          to `true` for its pattern.
+        - A switch or a muted kind that the user has set stays if the body omits it.
+        - An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+          kinds that it covers.
         - `emailSchedule` keeps its value unless the body includes it.
       security:
         - apiKey: [publish]
@@ -5160,8 +5162,8 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
-          to `true` for its pattern.
+        - An [unsubscribe](unsubscribes.md#reference) stays, even if the body sets `email` to
+          `true` for its pattern. Use `PATCH` to end it.
         - `emailSchedule`, `digestAt`, `timezone`, `pausedUntil` and `pausedDays` keep their values
           unless the body includes them.
       security:
@@ -5291,8 +5293,8 @@ paths:
 
         There are two exceptions:
 
-        - An [unsubscribe](unsubscribes.md#reference) lasts until a write explicitly sets `email`
-          to `true` for its pattern.
+        - An [unsubscribe](unsubscribes.md#reference) stays, even if the body sets `email` to
+          `true` for its pattern. Use `PATCH` to end it.
         - `emailSchedule` keeps its value unless the body includes it.
       security:
         - jwt: []
@@ -8182,8 +8184,9 @@ components:
           Responses use hours where possible, so `60m` becomes `1h`.
     Unsubscribed:
       description: |
-        The kinds or patterns that the user has unsubscribed from. Their email stays off until it is
-        turned on for exactly that pattern. Herald ignores this field in a write.
+        The kinds or patterns that the user has unsubscribed from. Their email stays off until a
+        `PATCH` turns it on for exactly that pattern, or until a resubscribe. Herald ignores this
+        field in a write.
       type: array
       items: { $ref: '#/components/schemas/KindPattern' }
     EndedUnsubscribes:
@@ -9899,7 +9902,8 @@ components:
         - A user ID contains a comma and isn't an LDAP name, or it begins or ends with a space or an
           invisible character. Herald checks this when you send a notification, save a contact,
           preferences, device or session, add a user to a topic, or erase a user.
-        - Your backend turns a user's email on although they had unsubscribed or reported spam.
+        - Your backend's `PATCH` turns a user's email on although they had unsubscribed or reported
+          spam, or a `PUT` tries to.
       type: array
       items: { type: string }
     Skipped:

@@ -124,9 +124,9 @@ func (c *Client) GetPreferences(ctx context.Context, userID string) (Preferences
 
 // SetPreferences replaces a user's general preferences.
 //
-// The user's unsubscribes stay in force. EmailSchedule, DigestAt, Timezone, PausedUntil, PausedDays
-// and Linked keep their stored values if you leave them out. To change only some preferences, use
-// [Client.UpdatePreferences].
+// The user's unsubscribes stay in force. The switches, muted kinds and quiet hours that the user
+// has set stay if you leave them out. So do EmailSchedule, DigestAt, Timezone, PausedUntil,
+// PausedDays and Linked. To change only some preferences, use [Client.UpdatePreferences].
 //
 // It returns the preferences as they are now stored.
 //

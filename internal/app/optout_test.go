@@ -26,7 +26,7 @@ func TestAnUnsubscribeLastsUntilEmailIsTurnedOnByName(t *testing.T) {
 		{"backend", "PATCH", `{"channels":null}`, off},
 		{"backend", "PATCH", `{"channels":{"*":null}}`, off},
 		{"user", "PATCH", `{"channels":{"*":{"email":null}}}`, off},
-		{"backend", "PUT", `{"channels":{"a":{"email":true}}}`, `{"channels":{"*":{"email":false},"a":{"email":true}}}`},
+		{"backend", "PATCH", `{"channels":{"a":{"email":true}}}`, `{"channels":{"*":{"email":false},"a":{"email":true}}}`},
 		{"user", "PUT", `{}`, off},
 		{"backend", "PATCH", `{"channels":{"*":{"email":true}}}`, `{"channels":{"*":{"email":true}}}`},
 		{"backend", "PUT", `{}`, `{}`},
@@ -37,9 +37,6 @@ func TestAnUnsubscribeLastsUntilEmailIsTurnedOnByName(t *testing.T) {
 		}
 		a, stored := g.Do(step.method, path, step.body, header...), g.Do("GET", path, "", header...)
 		document := regexp.MustCompile(`,"warnings":\["this turns email on[^"]*"\]`).ReplaceAllString(a.Body, "")
-		if step.want == `{}` { // omitting the backend's own switch gets a warning too
-			document = regexp.MustCompile(`"warnings":\["this turns email back on.*"\]`).ReplaceAllString(document, "")
-		}
 		if strings.TrimSpace(document) != step.want || document != stored.Body {
 			t.Fatalf("%+v: %s, then %s", step, a.Body, stored.Body)
 		}

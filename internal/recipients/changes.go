@@ -1,6 +1,22 @@
 package recipients
 
-import "maps"
+import (
+	"encoding/json"
+	"maps"
+)
+
+// switchChange holds an email switch's old and new value, where nil means unset. The third element is not nil if the
+// user had set the old value. Release 0.13.0 ignores it.
+type switchChange [3]*bool
+
+// MarshalJSON leaves out an empty third element.
+func (c switchChange) MarshalJSON() ([]byte, error) {
+	if c[2] == nil {
+		return json.Marshal(c[:2])
+	}
+
+	return json.Marshal(c[:])
+}
 
 // switchChanges records which email switches (the on/off settings for patterns of kinds) a write has changed in a
 // user's preferences. It is keyed by workspace, with "" for the general preferences. Its methods return a new map,
@@ -8,14 +24,14 @@ import "maps"
 type switchChanges map[string]emailChange
 
 // with records the values of one switch before and after the change. c may be nil.
-func (c switchChanges) with(workspace, pattern string, values [2]*bool) switchChanges {
+func (c switchChanges) with(workspace, pattern string, values switchChange) switchChanges {
 	if c == nil {
 		c = switchChanges{}
 	}
 
 	change := c[workspace]
 	if change.Switches == nil {
-		change.Switches = map[string][2]*bool{}
+		change.Switches = map[string]switchChange{}
 	}
 	change.Switches[pattern] = values
 	c[workspace] = change
@@ -46,7 +62,7 @@ func (c switchChanges) followedBy(later switchChanges) switchChanges {
 		all[workspace] = emailChange{Switches: all[workspace].Switches, Unsubscribed: change.Unsubscribed, Revocable: change.Revocable}
 		for pattern, values := range change.Switches {
 			if earlier, changed := c[workspace].Switches[pattern]; changed {
-				values[0] = earlier[0]
+				values[0], values[2] = earlier[0], earlier[2]
 			}
 			all.with(workspace, pattern, values)
 		}

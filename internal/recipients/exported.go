@@ -27,6 +27,10 @@ type exportedOptions struct {
 	Unsubscribes map[string]unsubscribeRecord `json:"unsubscribes,omitempty"` // by pattern
 	AsPublished  []string                     `json:"asPublished,omitempty"`
 	Spared       []exemption                  `json:"spared,omitempty"`
+	SetByUser    []string                     `json:"setByUser,omitempty"` // the names of entries (authorship.go)
+
+	// Revocable means that a backend has turned off all email, so that switch is no unsubscribe.
+	Revocable bool `json:"emailOffByBackend,omitempty"`
 }
 
 // Export returns d together with the records of its unsubscribes. d is the user's document for workspace, or the
@@ -42,7 +46,7 @@ func (s *Store) Export(ctx context.Context, userID, workspace string, d Document
 		}
 	}
 
-	exported := ExportedDocument{Document: d, Options: exportedOptions{Spared: d.spared}}
+	exported := ExportedDocument{Document: d, Options: exportedOptions{Spared: d.spared, SetByUser: d.userEntries, Revocable: d.revocable}}
 	if len(records) > 0 {
 		exported.Options.Unsubscribes = records
 	}
@@ -100,6 +104,12 @@ func (d *Document) parseOptions(value []byte) error {
 	if list := fields["asPublished"]; list != nil && json.Unmarshal(list, &d.intent.asPublished) != nil {
 		return errors.New("has an asPublished that is not a list of patterns")
 	}
+
+	if list := fields["setByUser"]; list != nil && json.Unmarshal(list, &d.intent.importedEntries) != nil {
+		return errors.New("has a setByUser that is not a list of entries")
+	}
+
+	d.intent.importsRevocable = string(fields["emailOffByBackend"]) == "true"
 
 	if list := fields["spared"]; list != nil {
 		err := json.Unmarshal(list, &d.spared)

@@ -179,7 +179,7 @@ func (d *Document) keepExceptions(before *Document) {
 		was, named := switches[Email]
 		is, chosen := replacement.switchFor(pattern, Email)
 		inside := slices.ContainsFunc(before.Unsubscribed, func(entry string) bool {
-			return entry != everyKind && entry != pattern && covers(entry, pattern) && !replacement.Channels[entry][Email]
+			return entry != everyKind && entry != pattern && covers(entry, pattern)
 		})
 
 		if named && inside && (!chosen || is == was) {

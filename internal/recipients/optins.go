@@ -17,6 +17,19 @@ type turnedOff struct {
 	// not override an unsubscribe (see Choice.forbids).
 	unsubscribed bool
 	stillOn      []string // narrower patterns that are still on in the general preferences
+
+	byBackend        bool
+	keepsUsersOptIns bool // a backend's PUT or an import has turned the channel off
+}
+
+// attribute returns off with who has set the entry in d.
+func (d *Document) attribute(off turnedOff, entry string) turnedOff {
+	isUnsubscribe := off.channel == Email && slices.Contains(d.unsubscribes(), off.pattern)
+
+	off.byBackend = !d.intent.isByUser() && !isUnsubscribe && !slices.Contains(d.intent.claimed, entry)
+	off.keepsUsersOptIns = off.byBackend && (d.replaced || d.intent.method == ByImport)
+
+	return off
 }
 
 // turnedOffSince returns the switches that are explicitly off in d but were not in before, widest pattern first.
@@ -28,14 +41,15 @@ func (d *Document) turnedOffSince(before *Document) (list []turnedOff) {
 
 			if !on && (was || !named) && !wasMuted {
 				unsubscribed := channel == Email && slices.Contains(d.Unsubscribed, pattern)
-				list = append(list, turnedOff{pattern, channel, unsubscribed, d.onWithin(pattern, channel)})
+				off := turnedOff{pattern: pattern, channel: channel, unsubscribed: unsubscribed, stillOn: d.onWithin(pattern, channel)}
+				list = append(list, d.attribute(off, switchEntry(pattern, channel)))
 			}
 		}
 	}
 
 	for _, pattern := range d.Muted {
 		if !slices.Contains(before.Muted, pattern) {
-			list = append(list, turnedOff{pattern: pattern, channel: Inbox})
+			list = append(list, d.attribute(turnedOff{pattern: pattern, channel: Inbox}, mutedEntry(pattern)))
 		}
 	}
 
@@ -87,17 +101,20 @@ func (d *Document) closest(narrow, channel string) (closest string) {
 // and reports whether d has changed.
 func (d *Document) clearOptIn(off turnedOff) (changed bool) {
 	isOn := func(pattern string) bool { return d.Channels[d.closest(pattern, off.channel)][off.channel] }
+	isKept := func(pattern string) bool {
+		return off.keepsUsersOptIns && d.isUserEntry(switchEntry(pattern, off.channel))
+	}
 	onInBoth := slices.DeleteFunc(slices.Clone(off.stillOn), func(pattern string) bool { return !isOn(pattern) })
 
 	for pattern, switches := range d.Channels {
 		staysSpared := off.channel == Email && d.isExempt(pattern, false) && slices.ContainsFunc(off.stillOn, func(on string) bool { return covers(on, pattern) })
-		if switches[off.channel] && covers(off.pattern, pattern) && !staysSpared {
+		if switches[off.channel] && covers(off.pattern, pattern) && !staysSpared && !isKept(pattern) {
 			d.unset(pattern, off.channel)
 			changed = true
 		}
 	}
 
-	if off.unsubscribed || !isOn(off.pattern) {
+	if off.unsubscribed || !isOn(off.pattern) || isKept(d.closest(off.pattern, off.channel)) {
 		return changed
 	}
 
@@ -105,6 +122,10 @@ func (d *Document) clearOptIn(off turnedOff) (changed bool) {
 	// it, and add an exception for off.pattern.
 	excepted := d.clone()
 	excepted.set(off.pattern, off.channel, false)
+	if off.byBackend {
+		excepted.intent.method = ByBackend
+	}
+
 	for _, pattern := range onInBoth {
 		excepted.set(pattern, off.channel, true)
 	}

@@ -70,6 +70,7 @@ func (s *Store) unsubscribe(ctx context.Context, userID string, scope Unsubscrib
 func (d *Document) ByBackend() {
 	d.revocable = true
 	d.intent.method = ByBackend
+	d.intent.claimed = nil
 }
 
 func (d *Document) emailOff() bool {
@@ -109,15 +110,26 @@ func (d *Document) keepUnsubscribe(before *Document) {
 	}
 }
 
-// dropOptIns removes from an imported document what would give an unsubscribed user more e-mail than now,
-// because the file may be older than the unsubscribe.
+// dropOptIns removes from a backend's PUT or an import what would give an unsubscribed user more e-mail than now,
+// because its source may know nothing of the unsubscribe.
 // general is the stored document too, unless that is a workspace's.
 func (d *Document) dropOptIns(stored, general *Document) {
-	for pattern, switches := range d.Channels {
+	for pattern := range d.Channels {
 		blocked := stored.unsubscribed() || general.unsubscribed() || general.UnsubscribedFrom(pattern)+stored.UnsubscribedFrom(pattern) != ""
-		if blocked && switches[Email] && !stored.Channels[pattern][Email] {
-			d.unset(pattern, Email)
+		if blocked && !stored.Channels[pattern][Email] {
+			d.dropOptIn(pattern)
 		}
+	}
+}
+
+const droppedOptInWarning = `"email":true is ignored where the user has unsubscribed: ` +
+	`if the user asks for email again, use PATCH or the resubscribe route`
+
+func (d *Document) dropOptIn(pattern string) {
+	if d.Channels[pattern][Email] {
+		d.unset(pattern, Email)
+		d.intent.dropsOptIns = true
+		d.intent.claimed = without(slices.Clone(d.intent.claimed), switchEntry(pattern, Email))
 	}
 }
 

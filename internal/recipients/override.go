@@ -12,21 +12,22 @@ import (
 
 const overrideWarning = "this turns email on for a user who had %s: do that only if the user asks for it"
 
-const omissionWarning = `this turns %s back on, because PUT replaces all switches, ` +
-	`and the request omits one that was off under "*": use PATCH to change only some preferences`
-
 // UpdateForBackend applies a backend's request body to the general preferences, or to a workspace's. apply is
-// Document.Replace or Document.Patch. It returns warnings if the change overrides an unsubscribe, or turns a channel on
-// by omitting its switch. It fails like Update and UpdateWorkspace.
+// Document.Replace or Document.Patch. A replacement keeps the user's own entries and unsubscribes. It returns warnings
+// if a patch overrides an unsubscribe. It fails like Update and UpdateWorkspace.
 func (s *Store) UpdateForBackend(
 	ctx context.Context, userID, workspace string, body []byte, apply func(*Document, []byte) error,
 ) (_ Document, warnings []string, _ error) {
-	var old Document
-	var replaced bool
+	var old, general Document
 	change := func(d *Document) error {
 		old = d.clone()
+
 		err := apply(d, body)
-		replaced = d.replaced
+		if err == nil && d.replaced {
+			d.dropOptIns(&old, &general)
+			err = d.keepUserEntries(&old)
+		}
+
 		d.ByBackend()
 
 		return err
@@ -42,14 +43,14 @@ func (s *Store) UpdateForBackend(
 		}
 		before.Document, after.Document = old, d
 
-		return d, append(overrideWarnings(&before, &after, "", nil), omissionWarnings(replaced, &old, &d, &d)...), nil
+		return d, overrideWarnings(&before, &after, "", nil), nil
 	}
 
 	record, err := s.read(ctx, userID)
 	if err != nil {
 		return Document{}, nil, err
 	}
-	general, _ := documentOf(record) // a damaged document has no unsubscribes
+	general, _ = documentOf(record) // a damaged document has no unsubscribes
 
 	d, err := s.UpdateWorkspace(ctx, userID, workspace, change)
 	if err != nil {
@@ -61,29 +62,14 @@ func (s *Store) UpdateForBackend(
 	after.workspaces = map[string]*Document{workspace: &d}
 
 	// An opt-in in a workspace overrides an unsubscribe in the general preferences, but does not remove it. If the
-	// backend retries the request, the documents before and after are equal, although the override is still in effect.
+	// backend retries a patch, the documents before and after are equal, although the override is still in effect.
 	// So also pass the switches from the body, to give the retry the same warning.
 	var patch struct{ Channels channelsPatch }
-	_ = json.Unmarshal(body, &patch) // cannot fail, because apply has validated the body
-
-	warnings = overrideWarnings(&before, &after, workspace, patch.Channels)
-
-	return d, append(warnings, omissionWarnings(replaced, &old, &d, &general)...), nil
-}
-
-// omissionWarnings returns a warning for each channel that was off for every kind, and that a replacement of the
-// document has turned on by omitting that switch. If the general preferences still have the channel off, there is none.
-func omissionWarnings(replaced bool, before, after, general *Document) (warnings []string) {
-	for _, channel := range slices.Sorted(maps.Keys(before.Channels[everyKind])) {
-		_, isKept := after.switchFor(everyKind, channel)
-		on, chosen := general.switchFor(everyKind, channel)
-
-		if replaced && !before.Channels[everyKind][channel] && !isKept && (on || !chosen) {
-			warnings = append(warnings, fmt.Sprintf(omissionWarning, channel))
-		}
+	if !d.replaced {
+		_ = json.Unmarshal(body, &patch) // cannot fail, because apply has validated the body
 	}
 
-	return warnings
+	return d, overrideWarnings(&before, &after, workspace, patch.Channels), nil
 }
 
 // overrideWarnings returns a warning for each unsubscribe that a write overrides. A write overrides an unsubscribe if

@@ -39,6 +39,8 @@ func (s *Store) MaxBody() int {
 // ParseDocument reads and validates a whole document as it is exported. Errors are *notify.FieldError.
 func ParseDocument(body []byte) (d Document, _ error) {
 	err := d.patch(body, true)
+	d.revocable = d.intent.importsRevocable
+
 	return d, cmp.Or(err, d.CheckPause(maxPause))
 }
 
@@ -51,13 +53,19 @@ func ParseWorkspaceDocument(body []byte) (Document, error) {
 }
 
 // Replace is Patch for a whole document. It keeps EmailSchedule, DigestAt, Timezone, Linked and the pause unless the
-// body names them, because released programs and pages do not know them.
+// body names them, because released programs and pages do not know them. It never ends an unsubscribe.
 func (d *Document) Replace(body []byte) error {
 	before := *d
-	*d = Document{scoped: before.scoped, Unsubscribed: before.Unsubscribed, replaced: true}
+	*d = Document{scoped: before.scoped, Unsubscribed: before.Unsubscribed, userEntries: before.userEntries, replaced: true}
 	if err := d.patchAfter(&before, body, false); err != nil {
 		return err
 	}
+
+	for _, pattern := range before.unsubscribes() {
+		d.dropOptIn(pattern)
+	}
+
+	d.revocable = before.revocable
 	d.keepUnnamed(&before)
 
 	return d.checkSize()
@@ -169,6 +177,11 @@ func (d *Document) patchAfter(before *Document, body []byte, exported bool) erro
 		return err
 	}
 
+	// A patch claims the entries that it names, but a whole document has to name all entries to keep them.
+	if exported || d.replaced {
+		d.intent.claimed = d.intent.importedEntries
+	}
+
 	d.extendsPause = d.PausedUntil.After(before.PausedUntil)
 
 	return d.checkSize()
@@ -258,6 +271,7 @@ func (d *Document) patchChannels(value []byte, kept func(string) bool) error {
 				d.unset(pattern, channel)
 			} else {
 				d.set(pattern, channel, *on)
+				d.intent.claim(switchEntry(pattern, channel))
 			}
 			if on != nil && channel == Email {
 				d.removeExemptions(pattern, false)
@@ -299,6 +313,7 @@ func (d *Document) patchQuietHours(value []byte) error {
 		return &notify.FieldError{Field: "quietHours.to", Problem: "must differ from quietHours.from; the whole day is 00:00 to 24:00"}
 	}
 	d.QuietHours = &q
+	d.intent.claim(quietHoursEntry)
 	return nil
 }
 

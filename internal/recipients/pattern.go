@@ -64,7 +64,13 @@ func warningsOf(patterns []string) (warnings []string) {
 // Warnings names the first few patterns that are valid, but probably mistakes.
 func (d *Document) Warnings() []string {
 	patterns := slices.Concat(d.Muted, slices.Sorted(maps.Keys(d.Channels)), slices.Sorted(maps.Keys(d.EmailSchedule)))
-	return slices.Concat(warningsOf(patterns), d.muteWarnings(), d.unknownChannelWarnings())
+	warnings := slices.Concat(warningsOf(patterns), d.muteWarnings(), d.unknownChannelWarnings())
+
+	if d.intent.dropsOptIns {
+		warnings = append(warnings, droppedOptInWarning)
+	}
+
+	return warnings
 }
 
 // Warnings is Document.Warnings for a catalogue.

@@ -145,12 +145,13 @@ type storedDocument struct {
 	*Document
 	AsPublished []string    `json:"asPublished,omitempty"`
 	Spared      []exemption `json:"spared,omitempty"`
+	SetByUser   []string    `json:"setByUser,omitempty"`
 	PausedMs    int64       `json:"pausedMs,omitempty"` // PausedUntil for obey.lua, which needs it last
 }
 
 func (d *Document) storedJSON() []byte {
 	removed := func(pattern string) bool { return d.EmailSchedule[pattern] == "" }
-	stored := storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared, max(0, d.PausedUntil.UnixMilli())}
+	stored := storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared, d.userEntries, max(0, d.PausedUntil.UnixMilli())}
 	text, _ := json.Marshal(stored) // a parsed time, strings and booleans cannot fail
 
 	return text
@@ -165,6 +166,7 @@ func documentOf(record string) (d Document, _ error) {
 	}
 	d.asPublished = stored.AsPublished
 	d.spared = stored.Spared
+	d.userEntries = stored.SetByUser
 	d.revocable = end > 0 && record[end-1] == revocableByte
 	return d, nil
 }

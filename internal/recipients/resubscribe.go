@@ -159,7 +159,7 @@ func (e resubscribePlan) workspaces() []string {
 // that they can be restored when that unsubscribe ends too.
 func (e resubscribePlan) apply(workspace string, d *Document) (inherited map[int]switchChanges) {
 	inherited = map[int]switchChanges{}
-	added := map[string][2]*bool{}
+	added := map[string]switchChange{}
 
 	// Handle the widest unsubscribe last. It may have removed an email switch that a narrower unsubscribe later set
 	// again, and the value from before both unsubscribes must be the one that remains.
@@ -202,7 +202,7 @@ func (e resubscribePlan) apply(workspace string, d *Document) (inherited map[int
 			})
 
 			if heir >= 0 {
-				inherited[heir] = inherited[heir].with(workspace, pattern, [2]*bool{values[0], d.emailSwitch(pattern)})
+				inherited[heir] = inherited[heir].with(workspace, pattern, switchChange{values[0], d.emailSwitch(pattern), values[2]})
 				delete(switches, pattern)
 			} else if gone {
 				added[pattern] = values

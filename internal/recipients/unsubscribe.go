@@ -52,10 +52,10 @@ type undoRecord struct {
 
 // emailChange is the difference between the email settings of two documents.
 type emailChange struct {
-	// Switches maps each changed kind pattern to its old and new email switch. nil means that the switch is unset.
-	Switches     map[string][2]*bool `json:"switches,omitempty"`
-	Unsubscribed []string            `json:"unsubscribed,omitempty"`
-	Revocable    bool                `json:"revocable,omitempty"` // before the change, a backend had turned email off
+	// Switches maps each changed kind pattern to its old and new email switch.
+	Switches     map[string]switchChange `json:"switches,omitempty"`
+	Unsubscribed []string                `json:"unsubscribed,omitempty"`
+	Revocable    bool                    `json:"revocable,omitempty"` // before the change, a backend had turned email off
 
 	// Schedules maps each changed kind pattern to its old and new email schedule. "" means that it has none.
 	Schedules map[string][2]string `json:"schedules,omitempty"`
@@ -167,13 +167,20 @@ func (d *Document) emailSwitch(pattern string) *bool {
 func sameSwitch(a, b *bool) bool { return a == b || (a != nil && b != nil && *a == *b) }
 
 func emailChangeOf(before, after Document) emailChange {
-	change := emailChange{Switches: map[string][2]*bool{}, Revocable: before.revocable && before.emailOff() && !after.revocable}
+	change := emailChange{Switches: map[string]switchChange{}, Revocable: before.revocable && before.emailOff() && !after.revocable}
 
 	for _, pattern := range slices.Concat(slices.Collect(maps.Keys(before.Channels)), slices.Collect(maps.Keys(after.Channels))) {
 		was, is := before.emailSwitch(pattern), after.emailSwitch(pattern)
-		if !sameSwitch(was, is) {
-			change.Switches[pattern] = [2]*bool{was, is}
+		if sameSwitch(was, is) {
+			continue
 		}
+
+		values := switchChange{was, is}
+		if before.isUserEntry(switchEntry(pattern, Email)) {
+			values[2] = new(true)
+		}
+
+		change.Switches[pattern] = values
 	}
 
 	for _, pattern := range after.Unsubscribed {
@@ -196,6 +203,9 @@ func (c emailChange) revert(d *Document) error {
 			d.unset(pattern, Email)
 		default:
 			d.set(pattern, Email, *was)
+			if values[2] != nil {
+				d.intent.claim(switchEntry(pattern, Email))
+			}
 		}
 	}
 
@@ -290,7 +300,7 @@ func (s *Store) respectLaterUnsubscribes(ctx context.Context, userID string, u u
 		for pattern, values := range change.Switches {
 			stopped := slices.ContainsFunc(later, func(other Unsubscribe) bool { return other.covers(workspace, pattern) })
 			if stopped && sameSwitch(values[0], new(true)) {
-				change.Switches[pattern] = [2]*bool{nil, values[1]}
+				change.Switches[pattern] = switchChange{nil, values[1]}
 			}
 		}
 	}

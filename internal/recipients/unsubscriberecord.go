@@ -219,8 +219,13 @@ type writeIntent struct {
 	imported map[string]unsubscribeRecord // the records from an imported file, by kind pattern
 	edits    []any                        // extra record edits for origins.lua, each as field, old value, new value
 
-	importsSchedule bool     // the email schedule comes from an imported file
-	asPublished     []string // the value of Document.AsPublished for the imported schedule
+	claimed     []string // the entries that become the user's (authorship.go)
+	dropsOptIns bool     // an unsubscribe has kept the write from turning some email on
+
+	importedEntries  []string // the entries that the imported file marks as the user's
+	importsRevocable bool     // the imported file says that a backend has turned email off
+	importsSchedule  bool     // the email schedule comes from an imported file
+	asPublished      []string // the value of Document.AsPublished for the imported schedule
 }
 
 // anyRecord tells origins.lua to replace a record whatever its current value is.
@@ -294,8 +299,7 @@ func (in *writeIntent) unsubscribe(workspace, pattern string) Unsubscribe {
 		u.replaced = u.replaced.overriddenBy(r.Replaced)
 	}
 
-	// If a backend had turned the email off, the import makes that an ordinary unsubscribe, so the exported method and
-	// time are not copied.
+	// Whether a backend has turned the email off is stored in the document, and not taken from the record.
 	if exported && r.How != ByBackend {
 		u.How, u.At = r.How, r.At
 		u.From = r.From

@@ -148,11 +148,8 @@ func (s *Store) ImportWorkspace(ctx context.Context, userID, workspace string, i
 	_, err = s.updateWorkspace(ctx, userID, workspace, why, func(d *Document) error {
 		stored := *d
 		*d = imported.clone()
-		d.keepUnnamed(&stored)
-		d.dropOptIns(&stored, &general)
-		d.intent.method = ByImport
 
-		return nil
+		return d.mergeImport(&stored, &general)
 	})
 
 	return err
@@ -168,6 +165,7 @@ func (s *Store) ClearOptInsForImport(ctx context.Context, userID string, importe
 	}
 	stored, _ := documentOf(record) // a damaged document is replaced
 
+	imported.intent.method = ByImport
 	imported.intent.changes, err = s.clearOptInsWhere(ctx, userID, imported.turnedOffSince(&stored), func(workspace string) bool {
 		return slices.Contains(workspaces, workspace)
 	})
@@ -191,6 +189,8 @@ func (s *Store) updateWorkspace(ctx context.Context, userID, workspace string, w
 		if err := s.updateExemptionsInWorkspace(ctx, userID, workspace, &before, &d, why); err != nil {
 			return "", false, err
 		}
+
+		d.updateUserEntries(&before, why)
 
 		origins, err := s.unsubscribeRecordEdits(ctx, userID, workspace, &before, &d)
 		if err != nil {

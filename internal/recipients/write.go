@@ -3,6 +3,7 @@ package recipients
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -70,6 +71,8 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 			return "", false, err
 		}
 
+		d.updateUserEntries(&before, why)
+
 		origins, err := s.unsubscribeRecordEdits(ctx, userID, "", &before, &d)
 		if err != nil {
 			return "", false, err
@@ -114,9 +117,9 @@ func (s *Store) compete(
 	return err
 }
 
-// PutEach replaces the documents of many users, in order, and tells their connections. It never ends an
-// unsubscribe. It takes a round trip for each server, and another if users have documents already. The
-// documents must come from ParseDocument or ReadEach. Each user has an own error.
+// PutEach replaces the documents of many users, in order, and tells their connections. It keeps their unsubscribes,
+// and the entries that they have set themselves. It takes a round trip for each server, and another if users have
+// documents already. The documents must come from ParseDocument. Each user has an own error.
 func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Document) []error {
 	type put struct {
 		index         int
@@ -133,12 +136,15 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 			p := &left[n]
 			p.before, _ = documentOf(p.old)
 			p.after = documents[p.index].clone()
-			p.after.keepUnnamed(&p.before)
-			p.after.dropOptIns(&p.before, &p.before)
+
+			tooLarge := p.after.mergeImport(&p.before, &p.before)
 			p.after.keepUnsubscribe(&p.before)
-			p.after.intent.method = ByImport
+			p.after.updateUserEntries(&p.before, choosing)
 
 			origins, err := s.unsubscribeRecordEdits(ctx, userIDs[p.index], "", &p.before, &p.after)
+			if tooLarge != nil {
+				err = fmt.Errorf("user %q: %w", userIDs[p.index], tooLarge)
+			}
 			if err != nil {
 				for _, unwritten := range left {
 					errs[unwritten.index] = err
@@ -165,6 +171,18 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 		left = again
 	}
 	return errs
+}
+
+// Overwrite stores an exported document with the marks that it has, and keeps nothing of the stored document, not even
+// an unsubscribe. d must come from ParseDocument, or from ParseWorkspaceDocument if workspace is not "".
+func (s *Store) Overwrite(ctx context.Context, userID, workspace string, d Document) error {
+	return s.updateIn(ctx, userID, workspace, restoring, func(stored *Document) error {
+		*stored = d.clone()
+		stored.intent.method = ByImport
+		stored.keepUnnamed(&Document{})
+
+		return nil
+	})
 }
 
 // replaced does what is due after a write.

@@ -89,7 +89,7 @@ func TestIntegrationInboxWithAnOlderClient(t *testing.T) {
 		p.run(inPanel(part("scope")) + `[0].click()`) // the panel opens on the workspace
 		p.run(inPanel(box("comment.mention", "email")) + `.click()`)
 		awaitStored(t, p.g, "channels", `{"comment.mention":{"email":false}}`)
-		p.g.Backend("PUT", "/users/alice/preferences", `{}`)
+		p.g.Backend("PATCH", "/users/alice/preferences", `{"channels":null}`)
 		p.await("another device's change", inPanel(ticks(defaultTicks)))
 	})
 }

@@ -257,7 +257,7 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		"complaint":      {changes{reports("complaint")}, "acme", allOn, true},
 		"panel":          {changes{switchesOff("", "*")}, "acme", commentOn, true},
 		"prefix":         {changes{fromAll}, "acme", `{"channels":{"comment.*":{"email":true}}}`, true},
-		"retry":          {changes{fromAll, backendSends("PUT", "/preferences/workspaces/acme", allOn)}, "acme", allOn, true},
+		"retry":          {changes{fromAll, backendSends("PATCH", "/preferences/workspaces/acme", allOn)}, "acme", allOn, true},
 		"general":        {changes{fromAll}, "", allOn, true},
 		"general-kind":   {changes{fromAll}, "", commentOn, true},
 		"workspace":      {changes{fromAcme}, "acme", allOn, true},
@@ -276,7 +276,12 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		for _, method := range []string{"PUT", "PATCH"} {
 			r := s.newReader(strings.ToLower(method)+id, c.before...)
 			body := s.call(method, "/users/"+r.id+preferencesPath(c.workspace), c.body)
-			if strings.Contains(body, `"warnings":["this turns email on`) != c.warns {
+			if strings.Contains(body, `"warnings":["this turns email on`) != (c.warns && method == "PATCH") {
+				t.Errorf("%s %s returns %s", method, id, body)
+			}
+
+			isIgnored := c.warns && method == "PUT" && id != "retry"
+			if strings.Contains(body, "is ignored where the user has unsubscribed") != isIgnored {
 				t.Errorf("%s %s returns %s", method, id, body)
 			}
 		}
@@ -290,7 +295,7 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		t.Errorf("the user's own write returns %d %s", a.Status, a.Body)
 	}
 
-	r = reader{s, "putcomplaint"}
+	r = reader{s, "patchcomplaint"}
 	r.notify("acme/news", "next", byEmail)
 	if !r.wasMailed("next") {
 		t.Error("the write has had no effect")

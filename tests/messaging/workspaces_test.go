@@ -126,7 +126,7 @@ func TestUnsubscribesLastUntilEmailIsTurnedOnByName(t *testing.T) {
 		s.has(anasAcme, `{"channels":{"*":{"email":false}},"unsubscribed":["*"]}`)
 
 		s.call("PATCH", anasGeneral, `{"channels":{"like":{"email":true}}}`)
-		s.call("PUT", anasAcme, `{"channels":{"*":{"email":true}}}`)
+		s.call("PATCH", anasAcme, `{"channels":{"*":{"email":true}}}`)
 		for _, path := range []string{anasGeneral, anasAcme} {
 			s.call("PUT", path, `{}`)
 			s.has(path, `{}`)
