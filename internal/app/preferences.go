@@ -124,9 +124,9 @@ func (g *Gateway) panelOptions(ctx context.Context, userID, workspace string) (o
 
 	zone, source := choice.FindZone(contact)
 	if source == recipients.ZoneByDefault && g.directory != nil {
-		fetched, _ := g.directory.Zone(ctx, userID) // the settings must open even if the app does not respond
-		if fetched != nil {
-			zone, source = fetched, recipients.ZoneOfQuietHours
+		fetched, _ := g.directory.Preferences(ctx, userID) // the settings must open even if the app does not respond
+		if fetched.QuietZone() != nil {
+			zone, source = fetched.QuietZone(), recipients.ZoneOfQuietHours
 		}
 	}
 
