@@ -15,6 +15,7 @@
 --   'p' and the id that 'f' had before, in case the later events are recalled
 --   'h' and the events that it holds (inbox/earlier.lua)
 --   't' and the times of the others, if it has a fallback (times.lua)
+--   'z', the id of the first event, how many of the others have their end noted, and the latest end (split.lua)
 --
 -- inbox/plans.lua keeps the fallbacks before the last.
 
@@ -210,6 +211,9 @@ local function keepEvents(group, removed)
     local frame = stored and string.match(stored, ' (.*)') or (forgotten[i] and i >= known and heldFrame(group, i))
     if frame and group.members.f then
       noteTime(group.members, event, frame)
+    end
+    if frame then
+      noteEnd(group.members, frame)
     end
     local trace = frame and newTrace(event, frame)
     if trace then

@@ -2,8 +2,8 @@
 -- item. This file decides whether a new event must start a new group instead of joining the existing one.
 --
 -- A group's inbox item takes the ttl and the buttons of its newest event. So an event starts a new group if joining
--- would shorten the life of an event of another kind, or would hide that event's unused buttons. It also starts
--- one if the group has no room for another class of pending events (hold.lua).
+-- would shorten the life of an earlier event, or would hide the unused buttons of an event of another kind. It also
+-- starts one if the group has no room for another class of pending events (hold.lua).
 --
 -- In this file, `group` is the result of loadGroup in group.lua, and `n` is the new event's row of arguments
 -- (start.lua). A frame is the JSON of a stored notification. A group stores ("holds") only some of its events, and
@@ -28,22 +28,37 @@ local function heldFrame(group, i)
   return member and string.match(member, '^e%d+ (.*)')
 end
 
--- Reports whether the notification with the given fields expires later than `time`, considering both its ttl and the
--- retention.
-local function outlives(fields, time) return math.min(fields.expiresAt or math.huge, fields.ts + RETENTION) > time end
+-- Returns when the notification with the given fields ends, by its ttl or by the retention.
+local function endOf(fields) return math.min(fields.expiresAt or math.huge, fields.ts + RETENTION) end
 
--- Reports whether the group may have an event of another kind that would outlive the new event `n`. `kind` is the new
--- event's kind.
-local function otherKindOutlives(group, n, kind)
-  -- A forgotten event's ttl is unknown, so assume that a forgotten event of another kind lives longer.
-  if group.tally.count > #group.events and group.forgottenKinds ~= '.' and group.forgottenKinds ~= n.eventKind then
+-- Returns the number of forgotten events that the member 'z' covers, and the latest of their ends.
+local function forgottenEnds(members)
+  local count, latest = string.match(members.z or 'z0 0 0', ' (%d+) (%d+)')
+  return count + 0, latest + 0
+end
+
+-- Adds a forgotten event's end to the member 'z', which a group only has once it has forgotten an event with a ttl.
+local function noteEnd(members, frame)
+  if members.z or string.find(frame, ',"expiresAt":', 1, true) then
+    local count, latest = forgottenEnds(members)
+    members.z = string.format('z%s %d %d', string.sub(members.o, 2), count + 1, math.max(latest, endOf(fieldsOf(frame))))
+  end
+end
+
+-- Reports whether an event of the group may end later than `time`. `item` has the fields of the group's inbox item.
+local function outlives(group, item, time)
+  local covered, latest = forgottenEnds(group.members)
+  -- The other forgotten events had no ttl, or an older release has forgotten them without noting their ends.
+  if group.tally.count - #group.events > covered then
+    latest = item.ts + RETENTION
+  end
+  if latest > time then
     return true
   end
 
-  for i, event in ipairs(group.events) do
-    local frame = string.match(event, ' (%S+)') ~= n.eventKind and heldFrame(group, i)
-    local fields = frame and fieldsOf(frame)
-    if fields and fields.kind ~= kind and outlives(fields, now + n.ttl) then
+  for i = 1, #group.events do
+    local frame = heldFrame(group, i)
+    if frame and endOf(fieldsOf(frame)) > time then
       return true
     end
   end
@@ -105,5 +120,6 @@ local function needsNewGroup(group, n, text)
     return true
   end
 
-  return n.ttl and outlives(item, now + n.ttl) and otherKindOutlives(group, n, kind)
+  -- The tolerance keeps events with one deadline together, although a ttl is rounded and a request takes time.
+  return n.ttl and outlives(group, item, now + n.ttl + math.max(2000, math.min(n.ttl / 10, 60000)))
 end

@@ -41,7 +41,7 @@ func wantGroupCounts(t *testing.T, b *Broker, user string, want ...int) {
 	}
 }
 
-func TestEventThatWouldHarmAnotherKindStartsANewGroup(t *testing.T) {
+func TestEventThatWouldHarmAnEarlierOneStartsANewGroup(t *testing.T) {
 	t.Parallel()
 
 	type events = []notify.Draft
@@ -50,6 +50,15 @@ func TestEventThatWouldHarmAnotherKindStartsANewGroup(t *testing.T) {
 	brief := eventOfKind("comment", time.Hour, "1")
 	approval := eventOfKind("approval", 0, withButtons)
 	thread := slices.Repeat(events{comment}, 8)
+
+	lasting := func(seconds ...time.Duration) (list events) {
+		for _, s := range seconds {
+			list = append(list, eventOfKind("comment", s*time.Second, "1"))
+		}
+
+		return list
+	}
+	briefThread := slices.Repeat(events{brief}, 8)
 
 	cases := map[string]struct {
 		events events
@@ -60,9 +69,17 @@ func TestEventThatWouldHarmAnotherKindStartsANewGroup(t *testing.T) {
 		"no kind":            {events{eventOfKind("", 0, "1"), brief}, []int{1, 1}},
 		"earlier event":      {events{mention, comment, brief}, []int{2, 1}},
 		"forgotten event":    {slices.Concat(events{comment, mention}, thread, events{brief}), []int{10, 1}},
-		"same kind":          {slices.Concat(thread, thread, events{brief}), []int{17}},
+		"same kind":          {slices.Concat(thread, thread, events{brief}), []int{16, 1}},
+		"twice":              {events{comment, brief, comment, brief}, []int{1, 2, 1}},
+		"within a tenth":     {lasting(315, 300), []int{2}},
+		"beyond a tenth":     {lasting(345, 300), []int{1, 1}},
+		"within a minute":    {lasting(3650, 3600), []int{2}},
+		"beyond a minute":    {lasting(3680, 3600), []int{1, 1}},
+		"small steps add up": {lasting(3680, 3640, 3600), []int{2, 1}},
+		"long, one ttl":      {slices.Concat(briefThread, briefThread, briefThread), []int{24}},
+		"forgotten end":      {slices.Concat(lasting(3600, 3645), briefThread, lasting(3560)), []int{10, 1}},
 		"same ttl":           {events{eventOfKind("mention", time.Hour, "1"), brief}, []int{2}},
-		"other ends sooner":  {events{eventOfKind("mention", time.Hour/2, "1"), comment, brief}, []int{3}},
+		"other ends sooner":  {events{eventOfKind("mention", time.Hour/2, "1"), brief, brief}, []int{3}},
 		"ttl over retention": {events{mention, eventOfKind("comment", 1000*time.Hour, "1")}, []int{2}},
 		"buttons":            {events{approval, comment, approval, comment}, []int{1, 2, 1}},
 		"own buttons":        {events{approval, approval}, []int{2}},
