@@ -149,20 +149,30 @@ func checkFalseFilters(t *testing.T, g *apptest.Gateway, method, path, credentia
 		}
 	}
 
+	isBackendDelete := method == "DELETE" && credential == gatewaytest.BearerKey
 	for class, queries := range falseFilters {
 		for _, query := range queries {
 			hasKind := strings.HasSuffix(path, "/notifications") && strings.HasPrefix(query, "kind=")
 			if !hasKind {
-				check(query, "", slices.Contains(rejected, class))
+				check(query, "", isBackendDelete || slices.Contains(rejected, class))
+			}
+
+			// A form needs a value, and "message" in a body is the content of an edit.
+			if method == "DELETE" && strings.Contains(query, "=") && !strings.HasPrefix(query, "message=") {
+				check("", query, slices.Contains(rejected, class))
 			}
 		}
 	}
 
 	for _, query := range []string{
-		"_=1", "1764000000", "cb=1&t=2", "traceparent=x&trace_id=1&requestId=2", "utm_id=1", "reason=left", "token=" + gatewaytest.Key,
-		"api_key=x&_token=y", "subscription-key=x", "returnTo=/&redirect_url=/", "client-request-id=1",
+		"_=1", "trace_id=1&requestId=2", "utm_id=1", "reason=left", "api_key=x&_token=y", "subscription-key=x",
+		"returnTo=/&redirect_url=/", "client-request-id=1", "&",
 	} {
 		check(query, "", false)
+	}
+
+	for _, query := range []string{"author=bo", "reff=comment:9", "_=1&x", "=1", "1764000000", "cb=1&t=2", "token=" + gatewaytest.Key} {
+		check(query, "", isBackendDelete)
 	}
 
 	if method != "DELETE" {
@@ -194,7 +204,7 @@ func TestIgnoredFiltersGetAWarning(t *testing.T) {
 	id := b.publish(`"message":1`)
 	b.want(200, warning, "POST", "/notify?workspace=acme", `{"userId":"ben","message":1}`)
 	b.want(200, warning, "POST", "/users/u/inbox/state?workspace=acme", `{"ids":[`+id+`],"read":true}`)
-	b.want(200, warning, "DELETE", "/users/u/notifications/"+id+"?workspace=acme", "")
+	b.want(200, "workspace in the body is ignored", "DELETE", "/users/u/notifications/"+id, `{"workspace":"acme"}`)
 	b.want(404, "", "GET", "/users/u/notifications/"+id, "")
 	b.want(200, "tenant in the query is ignored", "PATCH", "/users/u/preferences?tenant=acme", `{"muted":["ads"]}`)
 	b.want(200, `"ads"`, "GET", "/users/u/preferences", "")
@@ -206,9 +216,9 @@ func TestIgnoredFiltersGetAWarning(t *testing.T) {
 	b.want(404, "", "GET", "/users/u/contact", "")
 
 	for request, want := range map[[3]string]int{
-		{"DELETE", "/users/a,b?locale=en"}:                                     2, // the route's own is about the comma
-		{"DELETE", "/users/u?" + strings.Repeat("locale=en&", 3)}:              1,
-		{"DELETE", "/users/u?a_id&b_id&c_id&d_id&e_id&f_id&g_id"}:              5,
+		{"DELETE", "/users/a,b", "locale=en"}:                                  2, // the route's own is about the comma
+		{"DELETE", "/users/u", strings.Repeat("locale=en&", 3)}:                1,
+		{"DELETE", "/users/u", "a_id=1&b_id&c_id&d_id&e_id&f_id&g_id"}:         5,
 		{"DELETE", "/users/u?_=1&trace_id=2", `{"user":{"id":"u"}}`}:           0,
 		{"DELETE", "/users/u/inbox?workspace=acme"}:                            0,
 		{"POST", "/users/u/inbox/read?tenant=acme", `{"workspace":"acme"}`}:    0,
@@ -229,16 +239,17 @@ func TestAnyNameMayRepeatTheEndOfThePath(t *testing.T) {
 	for request, status := range map[[2]string]int{
 		{"/users/ana", `{"id":"ana"}`}:                  200,
 		{"/users/ana", `{"username":"ana"}`}:            200,
-		{"/users/ana?uid=ana"}:                          200,
-		{"/users/7?uid=7"}:                              200,
+		{"/users/ana", "uid=ana"}:                       200,
+		{"/users/7", "uid=7"}:                           200,
 		{"/topics/news", `{"id":"news"}`}:               200,
 		{"/users/ana/devices", `{"user":{"id":"ana"}}`}: 200,
-		{"/users/ana?uid=ben"}:                          400,
-		{"/users/ana/devices?id=ana"}:                   400,
-		{"/users/ana?workspace=ana"}:                    400,
-		{"/users/7?device_id=7"}:                        400,
-		{"/topics/7?user_id=7"}:                         400,
-		{"/users/1?dry_run=1"}:                          400,
+		{"/users/ana?uid=ana"}:                          400,
+		{"/users/ana", "uid=ben"}:                       400,
+		{"/users/ana/devices", "id=ana"}:                400,
+		{"/users/ana", "workspace=ana"}:                 400,
+		{"/users/7", "device_id=7"}:                     400,
+		{"/topics/7", "user_id=7"}:                      400,
+		{"/users/1", "dry_run=1"}:                       400,
 	} {
 		b.want(status, "", "DELETE", request[0], request[1])
 	}
@@ -300,7 +311,7 @@ func TestFalseFilterRemovesNoDeviceAndNamesTheRoute(t *testing.T) {
 	b.want(200, `{"removed":0}`, "DELETE", "/users/9007199254740993/devices", `{"userId":9007199254740993}`)
 
 	b.want(200, `{"removed":1}`, "DELETE", "/users/ana/devices/"+device.ID, "")
-	b.want(200, `{"removed":2}`, "DELETE", "/users/ana/devices?_=1&user_id=ana", `{"userId":"ana"}`)
+	b.want(200, `{"removed":2}`, "DELETE", "/users/ana/devices?_=1", `{"userId":"ana"}`)
 }
 
 func TestRecallsAndEditsWarnOfEveryUnknownParameter(t *testing.T) {
@@ -326,7 +337,12 @@ func TestRecallsAndEditsWarnOfEveryUnknownParameter(t *testing.T) {
 		{"DELETE", "/scheduled/ID?", "", `"userId":"$","delay":3600`},
 		{"DELETE", "/topics/other?pending=send", "", `"userId":"$"`},
 	} {
-		for _, names := range [][]string{nil, unknown} {
+		ignored := unknown
+		if c.method == "DELETE" {
+			ignored = []string{"_", "trace_id", "reason"}
+		}
+
+		for _, names := range [][]string{nil, ignored} {
 			id := v.send(c.audience + `,"about":"a","ref":"r","workspace":"w"`)
 			path := strings.Replace(c.path, "ID", id, 1)
 			for _, name := range names {
@@ -348,4 +364,42 @@ func TestRecallsAndEditsWarnOfEveryUnknownParameter(t *testing.T) {
 	b.want(404, "", "GET", "/users/u/notifications/"+id, "")
 
 	b.want(200, "pending in the body is ignored", "DELETE", "/topics/t", `{"pending":"send"}`)
+}
+
+func TestMisspelledFilterRecallsNothing(t *testing.T) {
+	t.Parallel()
+	b := itemsBackend{t, apptest.Start(t)}
+	id := b.publish(`"message":1,"about":"issue:1","ref":"comment:8"`)
+
+	for _, filter := range []string{"author=bo", "reff=comment:9"} {
+		b.want(400, "takes only about, ref", "DELETE", "/notifications?about=issue:1&"+filter, "")
+	}
+	b.want(400, "takes no query parameters", "DELETE", "/users/u?soft=1", "")
+
+	b.want(200, "", "GET", "/users/u/notifications/"+id, "")
+}
+
+func TestMuteWithAnEndTimeIsRejected(t *testing.T) {
+	t.Parallel()
+	g := apptest.Start(t)
+
+	for prefix, credential := range map[string]string{
+		"/users/ana": gatewaytest.BearerKey,
+		"":           "Authorization: Bearer " + gatewaytest.UserToken("ana"),
+	} {
+		for _, path := range []string{"/inbox/mutes/issue:1?", "/inbox/mutes?about=issue:1&"} {
+			for _, c := range []struct{ query, body, contentType string }{
+				{"until=2030-01-01T00:00:00Z", "", "application/json"},
+				{"", `{"until":"2030-01-01T00:00:00Z"}`, "application/json"},
+				{"", `{"until":"2030-01-01T00:00:00Z"}`, "application/x-www-form-urlencoded"},
+				{"", "until=2030-01-01", "application/x-www-form-urlencoded"},
+			} {
+				response := g.Do("PUT", prefix+path+c.query, c.body, credential, "Origin: "+g.URL, "Content-Type: "+c.contentType)
+				expectAnswer(t, response, 400, "no end time")
+			}
+		}
+	}
+
+	expectAnswer(t, g.Backend("GET", "/users/ana/inbox/mutes", ""), 200, `"mutes":[]`)
+	expectAnswer(t, g.Backend("PUT", "/users/ana/inbox/mutes/issue:1", `{"until":null}`), 200, `"muted":true`)
 }

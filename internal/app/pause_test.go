@@ -200,7 +200,6 @@ func TestThePauseFieldsAreCheckedAndKept(t *testing.T) {
 	succeed(t, g, "PATCH", "/users/ana/preferences", `{"pausedDays":["sun","sat","sun"]}`)
 	expectAnswer(t, g.Backend("PUT", "/users/ana/preferences", `{}`), 200, `Z","pausedDays":["sat","sun"]`)
 	expectAnswer(t, g.Backend("PATCH", "/users/ana/preferences", in(-time.Hour)), 200, `{"pausedDays"`)
-	expectAnswer(t, g.Backend("PUT", "/users/ana/inbox/mutes/issue:1", `{"until":"2030-01-01T00:00:00Z"}`), 200, "no end time")
 }
 
 // newClockedMailroom also returns a function that sets Redis's clock, and restarts the gateway.

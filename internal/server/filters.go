@@ -59,8 +59,9 @@ func (p parameter) String() string {
 
 // filterGuards returns the middleware that checks a backend's write request for filters that the route does not
 // support. A filter is a parameter that seems meant to narrow what the request changes, so it must not be ignored
-// silently. The middleware rejects the request or adds a warning; see module.Route.Rejects. Routes that users call have
-// no such guard, because the browser client copies the query of its gateway URL into every request.
+// silently. A DELETE rejects every unknown query parameter that is not known to be harmless. For a body and for other
+// methods, the parameter's name decides between a 400 and a warning; see module.Route.Rejects. Routes that users call
+// have no such guard, because the browser client copies the query of its gateway URL into every request.
 func filterGuards(r route) []fiber.Handler {
 	if r.Guard.Caller != module.ByBackend || r.method() == fiber.MethodGet {
 		return nil
@@ -95,6 +96,10 @@ func (r route) checkFilters(c *fiber.Ctx) (warnings []string, _ error) {
 	}
 
 	for _, p := range r.unreadParameters(c) {
+		if r.method() == fiber.MethodDelete && p.place == "query" && !p.isHarmless() {
+			return nil, unsupportedFilter(p, r.queryAdvice())
+		}
+
 		filters, suspect := p.meaning()
 		if slices.Contains(r.Filters, "ref") && hasWord(p.words(), refWords) {
 			filters, suspect = module.Items, true
@@ -123,6 +128,16 @@ func (r route) checkFilters(c *fiber.Ctx) (warnings []string, _ error) {
 	}
 
 	return warnings, nil
+}
+
+// queryAdvice is the remedy for a query parameter that a DELETE does not know.
+func (r route) queryAdvice() string {
+	advice := "this route takes no query parameters"
+	if len(r.Filters) > 0 {
+		advice = "this route takes only " + strings.Join(r.Filters, ", ")
+	}
+
+	return strings.TrimSuffix(advice+"; "+r.Narrow, "; ")
 }
 
 func unsupportedFilter(p parameter, advice string) error {

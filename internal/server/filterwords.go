@@ -58,8 +58,9 @@ var (
 	harmlessWords = strings.Fields(`trace span request req correlation idempotency utm cache csrf xsrf
 		authenticity api access auth amz redirect return reason`)
 
-	// harmlessNames are Laravel's CSRF token, and the parameters with which API gateways identify their caller.
-	harmlessNames = []string{"_token", "subscription-key", "appkey", "appname"}
+	// harmlessNames are jQuery's cache buster, Laravel's CSRF token, and the parameters with which API gateways identify
+	// their caller.
+	harmlessNames = []string{"_", "_token", "subscription-key", "appkey", "appname"}
 )
 
 var (
@@ -86,7 +87,7 @@ func (p parameter) meaning() (filters module.Filter, suspect bool) {
 	}
 
 	switch {
-	case slices.Contains(harmlessNames, p.name), hasWord(words, harmlessWords):
+	case p.isHarmless():
 		return 0, false
 	case isAudit(words):
 		return 0, true
@@ -124,6 +125,11 @@ func (p parameter) meaning() (filters module.Filter, suspect bool) {
 	}
 
 	return filters, filters != 0 || hasWord(words, contextWords)
+}
+
+// isHarmless reports whether p is a parameter that API gateways and HTTP libraries add to requests.
+func (p parameter) isHarmless() bool {
+	return slices.Contains(harmlessNames, p.name) || hasWord(p.words(), harmlessWords)
 }
 
 func isAudit(words []string) bool {

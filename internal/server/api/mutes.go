@@ -19,13 +19,13 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *resources.Store) 
 	var m module.Module
 	add := func(method, path string, handle func(r module.Request, userID string, backend bool) (any, error), filters ...string) {
 		own := module.Route{
-			Pattern: method + " " + path, Guard: module.User,
+			Pattern: method + " " + path, Guard: module.User, RawBody: true,
 			Handle: func(r module.Request) (any, error) { return handle(r, r.Principal().UserID, false) },
 		}
 		others := module.Route{
 			Pattern: method + " /users/:user" + path, Guard: module.Backend(auth.ScopePublish),
 			Handle:  module.OfUser(func(r module.Request, userID string) (any, error) { return handle(r, userID, true) }),
-			Filters: filters,
+			Filters: filters, RawBody: true,
 		}
 		m.Routes = append(m.Routes, own, others)
 	}
@@ -76,6 +76,10 @@ func (a mutesAPI) setter(resourceOf func(module.Request) (notify.Thing, error), 
 			return nil, &notify.FieldError{Field: "workspace", Problem: "belongs in the query here, and nothing was changed"}
 		}
 
+		if muted && hasEndTime(r, body) {
+			return nil, &notify.FieldError{Field: "until", Problem: "is not supported, and nothing was changed: a mute has no end time, so remove it with DELETE when it should end"}
+		}
+
 		if err := a.store.SetMute(r.Context(), userID, resource, muted); err != nil {
 			return nil, err
 		}
@@ -85,16 +89,19 @@ func (a mutesAPI) setter(resourceOf func(module.Request) (notify.Thing, error), 
 			warnings = warnOfUser(userID, warnIfElsewhere(r.Context(), a.resources, resource)...)
 		}
 
-		if until := input.Field(body, []string{"until"}); muted && (len(r.Query("until")) > 0 || (until != nil && string(until) != "null")) {
-			warnings.Warnings = append(warnings.Warnings, "until is ignored, because a mute has no end time: it lasts until it is removed")
-		}
-
 		return struct {
 			notify.Thing
 			Muted bool `json:"muted"`
 			warned
 		}{resource, muted, warnings}, nil
 	}
+}
+
+// hasEndTime reports whether a request has "until" in its query, in a JSON body or in a form.
+func hasEndTime(r module.Request, body []byte) bool {
+	until := input.Field(body, []string{"until"})
+
+	return len(r.Query("until")) > 0 || (until != nil && string(until) != "null") || readForm(r, "until").Has("until")
 }
 
 type listedMute struct {

@@ -34,7 +34,8 @@ type Route struct {
 	Rejects Filter
 	// Narrow is the advice of that 400: how to change less.
 	Narrow string
-	// Filters are the query parameters that a backend's write reads.
+	// Filters are the query parameters that a backend's write reads. A DELETE with any other gets 400, whatever Rejects
+	// says, unless it is one that API gateways add.
 	Filters []string
 	// Strict makes a backend's write warn of every parameter that it does not read, whatever the name. Every recall and
 	// edit is strict, because any parameter may have been meant to select what it changes.
