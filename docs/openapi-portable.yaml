@@ -139,15 +139,23 @@ info:
     # Unsupported filters
 
     A request can look narrower than it is. For example, `DELETE /users/ana/devices?token=…` looks
-    as if it removes one device, but that route has no such filter and removes all of them. Herald
-    therefore checks your backend's writes for
+    as if it removes one device, but that route has no such filter and would remove all of them.
+    Herald therefore checks your backend's writes for
     [parameters that look like filters](protocol.md#unsupported-filters) but that the route doesn't
     support.
 
     ## Requests that are rejected
 
-    If ignoring the parameter would delete or mark more than you meant, the response is a 400 and
-    nothing changes. Herald checks the query string, and also the body of a `DELETE`.
+    A `DELETE` with a query parameter that the route doesn't know gets a 400, and nothing changes.
+    The exceptions are parameters that API gateways and HTTP libraries add:
+
+    - The names `_`, `_token`, `subscription-key`, `appkey` and `appname`.
+    - Names such as `trace_id` and `apiKey`, which have one of the words `trace`, `span`, `request`,
+      `req`, `correlation`, `idempotency`, `utm`, `cache`, `csrf`, `xsrf`, `authenticity`, `api`,
+      `access`, `auth`, `amz`, `redirect`, `return` and `reason`.
+
+    Herald also checks the body of a `DELETE`, and the query string of other writes. There, a
+    parameter gets a 400 if ignoring it would delete or mark more than you meant.
 
     In this table, a *selection* is a parameter such as `ids[]`, `kind`, `olderThan` or `except`, or
     a `userId` that names a different user. It counts even if its value is empty.
@@ -181,6 +189,8 @@ info:
     from a workspace, and deleting a topic.
 
     ## What counts as a filter
+
+    These rules apply to the body of a `DELETE`, and to other writes.
 
     - Herald looks at the words in a parameter's name, so it doesn't catch a misspelled name.
     - Names such as `_`, `trace_id`, `api_key` and `reason` aren't filters.
@@ -1786,7 +1796,8 @@ paths:
         Mutes a resource, such as an issue, so that Herald
         [skips new notifications about it](resources.md#let-users-mute-a-resource).
 
-        A user can mute up to 10,000 resources. Beyond that, the response is a 400.
+        A user can mute up to 10,000 resources. Beyond that, the response is a 400. A mute has no
+        end time, so a request with `until` gets a 400 too.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1831,7 +1842,8 @@ paths:
         This route takes the resource's name in the path. Prefer the route with `?about=`, which
         also works behind a proxy that decodes slashes.
 
-        A user can mute up to 10,000 resources. Beyond that, the response is a 400.
+        A user can mute up to 10,000 resources. Beyond that, the response is a 400. A mute has no
+        end time, so a request with `until` gets a 400 too.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -2194,13 +2206,13 @@ paths:
         A 404 means that the notification has expired, was already recalled, or was trimmed from a
         full inbox.
 
-        **Groups.** To remove a single event from a [group](groups.md), add `only=event`. Herald
-        ignores that parameter for a notification that isn't in a group.
+        **Groups.** If the notification is an event of a [group](groups.md), Herald removes only
+        that event.
 
-        - With `only=event`, the group's inbox item keeps its ID, its read and archived state, and
-          its lifetime. The item is removed once it counts no other event.
-        - Without `only=event`, an earlier event of a group is never shown again, but the group
-          still counts it.
+        - The group's inbox item keeps its ID, its read and archived state, and its lifetime. The
+          item is removed once it counts no other event.
+        - To remove the whole item, add `only=group`. You can use the ID of the item or of one of
+          its events. Herald ignores that parameter for a notification that isn't in a group.
         - A long group keeps the messages of only some of its events. For the others, the response
           is a 404.
       security:
@@ -3497,8 +3509,8 @@ paths:
         broadcast. Herald waits up to 3 seconds for the copies to be deleted before it responds.
 
         - For an announcement, the copy of a user who is away is deleted at their next visit.
-        - If a copy is the newest event of a group, Herald deletes the whole group and gives you a
-          warning. To keep the group's other events, add `only=event`.
+        - If a copy is an event of a group, the group keeps its other events. To delete the whole
+          group, add `only=group`. Repeating a recall doesn't change that choice.
       security:
         - apiKey: [broadcast]
         - jwt: [broadcast]
@@ -4972,7 +4984,8 @@ paths:
         Mutes a resource, such as an issue, so that Herald
         [skips new notifications about it](resources.md#let-users-mute-a-resource).
 
-        A user can mute up to 10,000 resources. Beyond that, the response is a 400.
+        A user can mute up to 10,000 resources. Beyond that, the response is a 400. A mute has no
+        end time, so a request with `until` gets a 400 too.
       security:
         - jwt: []
         - session: []
@@ -5018,7 +5031,8 @@ paths:
         This route takes the resource's name in the path. Prefer the route with `?about=`, which
         also works behind a proxy that decodes slashes.
 
-        A user can mute up to 10,000 resources. Beyond that, the response is a 400.
+        A user can mute up to 10,000 resources. Beyond that, the response is a 400. A mute has no
+        end time, so a request with `until` gets a 400 too.
       security:
         - jwt: []
         - session: []
@@ -6832,9 +6846,9 @@ components:
       name: only
       in: query
       description: |
-        Set this to `event` to remove only this event from its group, and keep the group's other
-        events. The group must still have the event's message.
-      schema: {enum: [event]}
+        What to remove if the notification is part of a group. The default, `event`, removes only
+        this event. `group` removes the whole inbox item with all of its events.
+      schema: {enum: [event, group]}
     Since:
       name: since
       in: query

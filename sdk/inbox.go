@@ -252,15 +252,15 @@ func (c *Client) resend(ctx context.Context, userID string, id int64, body any) 
 // RecallNotification recalls (deletes) one user's notification. It disappears from the inbox and
 // from open pages, and its fallback is canceled.
 //
-// Recalling a group removes all of the group's events. To remove only one, use
-// [Client.RecallEvent]. The call fails with the code "not_found" if the notification is already
-// gone.
+// If it is an event of a group, the group keeps its other events, unless you set
+// [RecallOptions.WholeGroup]. The call fails with the code "not_found" if the notification is
+// already gone.
 //
 // id is the notification's ID, from its receipt or from [Client.ListInbox].
 //
 // The API key needs the scope "publish".
-func (c *Client) RecallNotification(ctx context.Context, userID string, id int64) error {
-	return c.do(ctx, toNotification("DELETE", userID, id), nil)
+func (c *Client) RecallNotification(ctx context.Context, userID string, id int64, options ...RecallOptions) error {
+	return c.do(ctx, asRecall(toNotification("DELETE", userID, id), options...), nil)
 }
 
 // RecallEvent removes one event from a user's grouped notification, and keeps the group's other
@@ -273,11 +273,24 @@ func (c *Client) RecallNotification(ctx context.Context, userID string, id int64
 //
 // The API key needs the scope "publish".
 func (c *Client) RecallEvent(ctx context.Context, userID string, id int64) error {
-	return c.do(ctx, onlyEvent(toNotification("DELETE", userID, id)), nil)
+	return c.RecallNotification(ctx, userID, id)
 }
 
-func onlyEvent(r request) request {
+// RecallOptions is the set of options for [Client.RecallNotification] and [Client.RecallBroadcast].
+type RecallOptions struct {
+	// Removes the whole inbox item with all of its group's events, instead of one event.
+	WholeGroup bool
+}
+
+// asRecall always sends "only", because a gateway of release 0.13.0 would otherwise remove the whole group.
+func asRecall(r request, options ...RecallOptions) request {
 	r.query = url.Values{"only": {"event"}}
+	for _, o := range options {
+		if o.WholeGroup {
+			r.query.Set("only", "group")
+		}
+	}
+
 	return r
 }
 

@@ -256,22 +256,22 @@ func (c *Client) UpdateBroadcast(ctx context.Context, id string, message any) er
 
 // RecallBroadcast stops a broadcast, and recalls (deletes) every recipient's copy.
 //
-// If a copy is the newest event of a group, the whole group is deleted with it, and you get a
-// warning. For grouped notifications, use [Client.RecallBroadcastEvent] instead.
+// If a copy is an event of a group, the group keeps its other events, unless you set
+// [RecallOptions.WholeGroup].
 //
 // id is the value of Broadcast in the notification's receipt.
 //
 // The API key needs the scope "broadcast".
-func (c *Client) RecallBroadcast(ctx context.Context, id string) error {
-	return c.do(ctx, to("DELETE", "broadcasts", id), nil)
+func (c *Client) RecallBroadcast(ctx context.Context, id string, options ...RecallOptions) error {
+	return c.do(ctx, asRecall(to("DELETE", "broadcasts", id), options...), nil)
 }
 
-// RecallBroadcastEvent recalls a broadcast like [Client.RecallBroadcast], but keeps the other
+// RecallBroadcastEvent is the same as [Client.RecallBroadcast] without options. It keeps the other
 // events in the recipients' groups.
 //
 // id is the value of Broadcast in the notification's receipt.
 //
 // The API key needs the scope "broadcast".
 func (c *Client) RecallBroadcastEvent(ctx context.Context, id string) error {
-	return c.do(ctx, onlyEvent(to("DELETE", "broadcasts", id)), nil)
+	return c.RecallBroadcast(ctx, id)
 }

@@ -320,7 +320,7 @@ groups:
           description: >-
             The broadcast's remaining copies would take Redis beyond 90% of `maxmemory`, or a shard
             is down. Later broadcasts to the same topics wait for it. The dashboard shows the
-            reason. Make room in Redis, or recall the broadcast with `only=event`.
+            reason. Make room in Redis, or recall the broadcast.
 
       - alert: HeraldCleaningFails
         expr: increase(herald_janitor_runs_total{result="failed"}[1h]) > 5

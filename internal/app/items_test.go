@@ -66,7 +66,8 @@ func TestARecallTakesOneEventOrTheWholeItem(t *testing.T) {
 	}
 	const path = "/users/u/notifications/"
 	b.want(400, "must be event", "DELETE", path+ids[2]+"?only=events", "")
-	b.want(200, `{"recalled":1}`, "DELETE", path+ids[2]+"?only=event", "")
+	b.want(200, `{"recalled":1}`, "DELETE", path+ids[2], "")
+	b.want(404, "not_found", "DELETE", path+ids[2], "")
 	b.want(404, "not_found", "DELETE", path+ids[2]+"?only=event", "")
 	const left = `"count":2,"actorCount":2,"actors":[{"id":"bo"},{"id":"ana"}]},"message":"bo"`
 	b.want(200, left, "GET", "/users/u/inbox", "")
@@ -75,7 +76,12 @@ func TestARecallTakesOneEventOrTheWholeItem(t *testing.T) {
 	if a := b.Do("GET", "/poll?wait=0&changed=0&since="+ids[2], "", "Cookie: sid="+session.SessionID); !strings.Contains(a.Body, `"type":"update","id":`+ids[2]) || !strings.Contains(a.Body, left) {
 		t.Errorf("a client that has the item gets %s", a.Body)
 	}
-	b.want(200, `{"recalled":1}`, "DELETE", path+ids[2], "")
+	b.want(200, `{"recalled":1}`, "DELETE", path+ids[2]+"?only=group", "")
+	b.want(200, `"items":[]`, "GET", "/users/u/inbox", "")
+
+	earlier := b.publish(`"message":"di","group":{"key":9}`)
+	b.publish(`"message":"ed","group":{"key":9}`)
+	b.want(200, `{"recalled":1}`, "DELETE", path+earlier+"?only=group", "")
 	b.want(200, `"items":[]`, "GET", "/users/u/inbox", "")
 }
 

@@ -180,14 +180,6 @@ func (b *Boxes) RecallEventAndRest(ctx context.Context, userID string, id notify
 	return found, err
 }
 
-// RecallItem is like Boxes.Recall, but for an ID that Find has returned. If a newer event has replaced a group's inbox
-// item since then, it recalls the new item, because that still contains the matched events.
-func (b *Boxes) RecallItem(ctx context.Context, userID string, id notify.ID) (found bool, _ error) {
-	found, _, err := b.recall(ctx, &operation{b: b, userID: userID, id: id, wholeGroup: true})
-
-	return found, err
-}
-
 // Edit is like Boxes.UpdateMessage, but for a Match.
 func (b *Boxes) Edit(ctx context.Context, userID string, m Match, message []byte) (found bool, _ error) {
 	reply, err := b.change(ctx, "update", b.scripts.update, &operation{b: b, userID: userID, id: m.ID, message: string(message), isCopy: m.Event})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"herald/internal/notify"
-	"herald/internal/testing/inboxmodel"
 )
 
 // groups is the part of a model that knows the events of each item.
@@ -18,33 +17,33 @@ type groups struct {
 	newest map[string]notify.ID // by workspace and key
 	events map[notify.ID][]notify.Group
 
-	withdrawn map[notify.ID]bool
-
 	lives  map[notify.ID][]life // of each item's events
 	splits map[string]int       // by workspace and key
 }
 
 // life is that of an event.
 type life struct {
-	id   notify.ID
-	kind string
-	ends time.Time
+	id       notify.ID
+	at, ends time.Time
+	ttl      time.Duration
 
-	forgotten bool // the group only counts it
+	forgotten  bool // the group only counts it
+	endUnknown bool // it was forgotten before any event with a ttl
 }
 
 func newGroups() groups {
-	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID]bool{}, map[notify.ID][]life{}, map[string]int{}}
+	return groups{map[string]notify.ID{}, map[notify.ID][]notify.Group{}, map[notify.ID][]life{}, map[string]int{}}
 }
 
-// withdraw recalls the message of an earlier event, and reports whether a group still had it.
-func (m *model) withdraw(id notify.ID, now time.Time) bool {
-	holds := func(l life) bool { return l.id == id && !l.forgotten }
-	held := slices.ContainsFunc(m.Entries, func(e inboxmodel.Entry) bool { return !e.Expired(now) && slices.ContainsFunc(m.lives[e.ID], holds) })
-	found := held && !m.withdrawn[id]
-	m.withdrawn[id] = held
+// itemOf returns the item whose group holds an event, or else id.
+func (m *model) itemOf(id notify.ID, now time.Time) notify.ID {
+	for _, e := range m.Entries {
+		if !e.Expired(now) && slices.ContainsFunc(m.lives[e.ID], func(l life) bool { return l.id == id && !l.forgotten }) {
+			return e.ID
+		}
+	}
 
-	return found
+	return id
 }
 
 func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
@@ -55,16 +54,14 @@ func someGroup(rng *rand.Rand) (workspace string, _ *notify.Group) {
 	return []string{"", "", "", "acme"}[rng.IntN(4)], g
 }
 
-// shortens reports whether an event would shorten the life of one of another kind in an item. One that the group has
-// forgotten counts as living as long as the item.
-func (m *model) shortens(event life, item notify.ID) bool {
+// shortens reports whether an event would end too long before an earlier event of an item. If an event's end is
+// unknown, it counts as lasting for the retention from the item's newest event.
+func (m *model) shortens(event life, item notify.ID, retention time.Duration) bool {
 	lives := m.lives[item]
-	if !lives[len(lives)-1].ends.After(event.ends) {
-		return false
-	}
+	limit := event.ends.Add(min(max(event.ttl/10, 2*time.Second), time.Minute))
 
 	return slices.ContainsFunc(lives, func(l life) bool {
-		return l.kind != event.kind && (l.forgotten || (l.ends.After(event.ends) && !m.withdrawn[l.id]))
+		return l.ends.After(limit) || (l.endUnknown && lives[len(lives)-1].at.Add(retention).After(limit))
 	})
 }
 
@@ -75,19 +72,22 @@ func (m *model) forgetEvents(item notify.ID, horizon time.Time) {
 	first := slices.IndexFunc(lives, func(l life) bool { return !l.forgotten })
 
 	for i := range len(lives) - 6 {
-		lives[i].forgotten = i != first || int64(lives[i].id) <= horizon.UnixMilli()
+		if !lives[i].forgotten && (i != first || int64(lives[i].id) <= horizon.UnixMilli()) {
+			lives[i].forgotten = true
+			lives[i].endUnknown = !slices.ContainsFunc(lives, func(l life) bool { return l.forgotten && l.ttl > 0 })
+		}
 	}
 }
 
 // addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
 func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time, retention time.Duration) string {
 	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
-	own := life{id: id, kind: d.Kind, ends: now.Add(min(cmp.Or(d.TTL, retention), retention))}
+	own := life{id: id, ttl: d.TTL, at: now, ends: now.Add(min(cmp.Or(d.TTL, retention), retention))}
 	old := m.Find(m.newest[key], now)
 
 	switch {
 	case old == nil || old.Read || old.Archived:
-	case m.shortens(own, old.ID):
+	case m.shortens(own, old.ID, retention):
 		m.splits[key]++
 	default:
 		m.events[id] = m.events[old.ID]

@@ -266,7 +266,8 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 	case 8:
 		found, err := b.Recall(t.Context(), user, id)
 		check(err)
-		if found != (m.Find(id, pass(0)) != nil || m.withdraw(id, pass(0))) {
+		id = m.itemOf(id, pass(0))
+		if found != (m.Find(id, pass(0)) != nil) {
 			t.Errorf("recall of %d: %t", id, found)
 		}
 		if found {

@@ -6,10 +6,10 @@ import (
 	"herald/internal/notify"
 )
 
-// Recall removes a notification from the user's log, and tells the user's devices. found is false
-// if there is no such notification.
+// Recall removes a notification from the user's log, and tells the user's devices. For a group, it removes the whole
+// item, given the ID of the item or of an event that the group holds. found is false if there is no such notification.
 func (b *Boxes) Recall(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
-	found, _, err = b.recall(ctx, &operation{b: b, userID: userID, id: id})
+	found, _, err = b.recall(ctx, &operation{b: b, userID: userID, id: id, wholeGroup: true})
 	return found, err
 }
 
@@ -27,26 +27,33 @@ func (b *Boxes) RecallEvent(ctx context.Context, userID string, id notify.ID) (f
 	return b.recall(ctx, &operation{b: b, userID: userID, id: id, onlyEvent: true})
 }
 
-// RecallCopy is Recall, or with onlyEvent RecallEvent, for the copy of a broadcast. It leaves an item that has
-// the copy's id but no longer its event.
-func (b *Boxes) RecallCopy(ctx context.Context, userID string, id notify.ID, onlyEvent bool) (*Rewound, error) {
-	_, rewound, err := b.recall(ctx, &operation{b: b, userID: userID, id: id, onlyEvent: onlyEvent, isCopy: true})
+// CopyRecall is the recall of a user's copy of a broadcast. A recall that release 0.13.0 has begun may have neither
+// OnlyEvent nor WholeGroup. It removes a group whose newest event is the copy, and otherwise hides the copy's message.
+type CopyRecall struct {
+	ID         notify.ID
+	OnlyEvent  bool   // keep the other events of the copy's group
+	WholeGroup bool   // remove the copy's group
+	Trace      string // from EventTrace, to reach a copy that its group only counts; may be ""
+}
+
+// RecallCopy is Recall or RecallEvent for the copy of a broadcast. It leaves an item that has the copy's id but no
+// longer its event.
+func (b *Boxes) RecallCopy(ctx context.Context, userID string, c CopyRecall) (*Rewound, error) {
+	op := &operation{b: b, userID: userID, id: c.ID, onlyEvent: c.OnlyEvent, wholeGroup: c.WholeGroup, isCopy: true}
+	if c.OnlyEvent || c.WholeGroup {
+		op.message = c.Trace
+	}
+
+	_, rewound, err := b.recall(ctx, op)
 	return rewound, err
 }
 
-// EventTrace returns what RecallTraced needs to know of a group's event: the end of a frame with its group and its
+// EventTrace returns what RecallCopy needs to know of a group's event: the end of a frame with its group and its
 // actor's id.
 func EventTrace(d *notify.Draft) string {
 	group := notify.Group{Key: d.Group.Key, Actor: notify.Actor{ID: d.Group.Actor.ID}}
 
 	return string(notify.AppendTail(nil, &notify.Draft{Group: &group, Workspace: d.Workspace, About: d.About, Message: []byte("0")}))
-}
-
-// RecallTraced is RecallCopy for an event, which it reaches even if its group only counts it.
-func (b *Boxes) RecallTraced(ctx context.Context, userID string, id notify.ID, trace string) error {
-	_, _, err := b.recall(ctx, &operation{b: b, userID: userID, id: id, onlyEvent: true, isCopy: true, message: trace})
-
-	return err
 }
 
 func (b *Boxes) recall(ctx context.Context, op *operation) (found bool, rewound *Rewound, err error) {

@@ -87,7 +87,8 @@ local function recall(box, op)
       return reply
     end
   elseif group.at < #group.events and not op.wholeGroup then
-    -- The event stays in the group's count, but its message is never shown again.
+    -- A broadcast's recall that release 0.13.0 has begun. The event stays in the group's count,
+    -- but its message is never shown again.
     local found = not group.events[group.at].withdrawn
     rewriteEvent(box, group, nil)
     return { found and '1' or '0' }

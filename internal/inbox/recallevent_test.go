@@ -221,9 +221,9 @@ func replacedEvents(t *testing.T, b *node) {
 		}
 	}
 	update(`77`)
-	for _, want := range []bool{true, false} {
-		if found, err := b.Recall(ctx, "old", events[1].id); found != want || err != nil {
-			t.Fatal(found, err)
+	for range 2 {
+		if _, err := b.RecallCopy(ctx, "old", inbox.CopyRecall{ID: events[1].id}); err != nil {
+			t.Fatal(err)
 		}
 	}
 	wantItems(t, b, "old", events)

@@ -217,13 +217,12 @@ func TestRecallByRefAndKindFollowsTheKindsOfCountedEvents(t *testing.T) {
 			t.Errorf("recalled %d events, want the mention", n)
 		}
 
-		// Only likes are left, so a like with a ttl shortens the life of no other kind.
-		brief := like("u", "dee", "brief")
-		brief.TTL = time.Hour
-		publish(t, b, brief)
+		if found := findRef(t, b, "u", "", "mention.*"); len(found.Matches) != 0 || found.MissedBefore != 0 {
+			t.Errorf("only likes are left, but a search for mentions finds %+v", found)
+		}
 
-		if items := shownItems(t, b, "u", inbox.Filter{}); len(items) != 1 || items[0].Group.Count != 11 {
-			t.Errorf("got %+v, want one group of 11", items)
+		if items := shownItems(t, b, "u", inbox.Filter{}); len(items) != 1 || items[0].Group.Count != 10 {
+			t.Errorf("got %+v, want one group of 10", items)
 		}
 	})
 }
@@ -236,7 +235,7 @@ func TestRecallByRefReachesEventsThatAreDroppedOrWithdrawnMeanwhile(t *testing.T
 	second := findRef(t, b, "u", "2")
 
 	for _, ref := range []string{"3", "6"} {
-		if _, err := b.Recall(t.Context(), "u", findRef(t, b, "u", ref).Matches[0].ID); err != nil {
+		if _, err := b.RecallCopy(t.Context(), "u", inbox.CopyRecall{ID: findRef(t, b, "u", ref).Matches[0].ID}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -124,16 +124,19 @@ func parseActorText(value []byte, most int) (string, error) {
 	return s, err
 }
 
-// ParseOnly reads the values of a recall's query parameter only, and reports whether the recall leaves the
-// other events of a group. An error is a *FieldError.
-func ParseOnly(values []string) (event bool, _ error) {
+// ParseOnly reads the values of a recall's query parameter "only", and reports whether the recall removes a whole
+// group instead of one event. An error is a *FieldError.
+func ParseOnly(values []string) (wholeGroup bool, _ error) {
 	switch {
+	case len(values) == 0:
+		return false, nil
 	case len(values) > 1:
 		return false, repeatedField("", "only")
-	case len(values) == 1 && values[0] != "event":
-		return false, &FieldError{Field: "only", Problem: "must be event"}
+	case values[0] != "event" && values[0] != "group":
+		return false, &FieldError{Field: "only", Problem: "must be event or group"}
 	}
-	return len(values) == 1, nil
+
+	return values[0] == "group", nil
 }
 
 // completeGroup checks a group against the other fields.

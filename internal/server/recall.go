@@ -13,13 +13,13 @@ func (s *Server) recallNotification(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	onlyEvent, err := notify.ParseOnly(queryValues(c, "only"))
+	wholeGroup, err := notify.ParseOnly(queryValues(c, "only"))
 	if err != nil {
 		return err
 	}
-	recall := s.Broker.Boxes().Recall
-	if onlyEvent {
-		recall = s.Broker.RecallEvent
+	recall := s.Broker.RecallEvent
+	if wholeGroup {
+		recall = s.Broker.Boxes().Recall
 	}
 	found, err := recall(s.ctx, userID, id)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 // The advice for a filter that a route does not have.
 const (
 	narrowInbox  = "?workspace= recalls a whole workspace, DELETE /users/:user/notifications?about= a resource, and DELETE /users/:user/notifications/:id one notification"
-	narrowRecall = "this route recalls the notification on every channel, or with ?only=event one event of its group"
+	narrowRecall = "this route recalls the notification on every channel, or with ?only=group its whole group"
 	narrowRead   = "a filter belongs in the body, as upTo, workspace, kinds, about or ref; the route inbox/state marks single ids"
 )
 

@@ -21,6 +21,25 @@ func TestShortLivedEventLeavesTheEmailOfAnotherKind(t *testing.T) {
 	d.lists("/users/ana/inbox", "note_mention×1")
 }
 
+func TestShortLivedEventsLeaveTheMessagesOfTheirOwnKind(t *testing.T) {
+	for _, wait := range []string{`"after":"1h"`, `"after":1,"digest":"1h"`} {
+		t.Run(wait, func(t *testing.T) {
+			d := startDigestSite(t)
+			d.addReader("ana")
+			fallback := `,"fallback":{"unless":"read","via":["email"],` + wait + `}`
+
+			d.send("ana", "a", "comment", inOneGroup+fallback)
+			d.mailedNow()
+			d.send("ana", "brief", "comment", inOneGroup+`,"ttl":"10m"`)
+			d.send("ana", "b", "comment", inOneGroup)
+			d.send("ana", "briefer", "comment", inOneGroup+`,"ttl":"5m"`)
+
+			d.mailedAt(d.now().Add(time.Hour), "ana: a")
+			d.lists("/users/ana/inbox", "note_a×1 note_b×2")
+		})
+	}
+}
+
 func TestDigestListsBothGroupsOfOneKey(t *testing.T) {
 	d := startDigestSite(t)
 	d.addReader("ana")
@@ -72,16 +91,15 @@ func TestRunbookForABadBroadcastLeavesTheGoodComments(t *testing.T) {
 	d.mailedAt(d.now().Add(time.Hour), "ana: good")
 }
 
-func TestRecallOfAGroupedBroadcastWarnsOfWholeGroups(t *testing.T) {
+func TestRecallOfAGroupedBroadcastKeepsTheOtherEvents(t *testing.T) {
 	s := startMailSite(t)
 	s.call("POST", "/topics/t/members", `{"add":["ana"]}`)
 
-	response := s.call("DELETE", "/broadcasts/"+s.broadcastComment("single", ""), "")
+	s.broadcastComment("note_good", inOneGroup)
+	response := s.call("DELETE", "/broadcasts/"+s.broadcastComment("note_bad", inOneGroup), "")
 	if strings.Contains(response, "warnings") {
 		t.Error(response)
 	}
 
-	s.broadcastComment("note_good", inOneGroup)
-	s.call("DELETE", "/broadcasts/"+s.broadcastComment("note_bad", inOneGroup), "", `"warnings"`, "whole groups", "only=event")
-	s.awaitInbox("ana", `"items":[]`)
+	s.awaitInbox("ana", "note_good")
 }

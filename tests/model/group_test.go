@@ -26,9 +26,8 @@ func (w *walker) groupKey(t thing, name string) string {
 // event is what one publish has given a user.
 type event struct {
 	draft
-	of        *broadcast // nil: a direct publish
-	action    string     // that the user has taken
-	withdrawn bool       // its broadcast was recalled: it counts, but is never shown again
+	of     *broadcast // nil: a direct publish
+	action string     // that the user has taken
 }
 
 // group is what an item knows besides the event that it shows.
@@ -37,7 +36,7 @@ type group struct {
 	closed  bool    // an event has started a new group beside it
 }
 
-// wouldLoseTo reports whether an event of another kind would lose its buttons or a part of its life if d joined.
+// wouldLoseTo reports whether an event would lose a part of its life if d joined, or one of another kind its buttons.
 func (it *item) wouldLoseTo(d draft) bool {
 	if it.kind != d.kind && it.action == "" && len(offered(it.message)) > 0 {
 		return true
@@ -45,7 +44,7 @@ func (it *item) wouldLoseTo(d draft) bool {
 
 	outlives := func(e *event) bool { return d.ttl != 0 && (e.ttl == 0 || e.ttl > d.ttl) }
 
-	return outlives(&it.event) && slices.ContainsFunc(it.held(), func(e *event) bool { return e.kind != d.kind && !e.withdrawn && outlives(e) })
+	return slices.ContainsFunc(it.held(), outlives)
 }
 
 // with returns the group after an event has stopped being the newest.
@@ -76,11 +75,10 @@ func (it *item) actors() (actors []string) {
 }
 
 // recallEvents returns the held events that it has removed, and whether the item has nothing left to show.
-// A withdrawn event still names its actor, so a ref removes it too.
-func (it *item) recallEvents(f filter) (recalled []event, empty bool) {
+func (it *item) recallEvents(selects func(*event) bool) (recalled []event, empty bool) {
 	var kept []event
 	for _, e := range it.held() {
-		if (e.withdrawn && f.ref == "") || !f.selectsExactly(e.draft) {
+		if !selects(e) {
 			kept = append(kept, *e)
 			continue
 		}
@@ -88,9 +86,6 @@ func (it *item) recallEvents(f filter) (recalled []event, empty bool) {
 		recalled = append(recalled, *e)
 	}
 
-	for len(kept) > 0 && kept[len(kept)-1].withdrawn {
-		kept = kept[:len(kept)-1]
-	}
 	if len(kept) == 0 {
 		return recalled, true
 	}

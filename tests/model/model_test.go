@@ -140,11 +140,14 @@ func (b *broadcast) reach(name string, u *user) {
 
 // follow applies a broadcast's edit or recall to the user's copy.
 func (u *user) follow(b *broadcast) {
-	u.items = slices.DeleteFunc(u.items, func(it *item) bool { return it.of == b && b.recalled })
+	u.items = slices.DeleteFunc(u.items, func(it *item) bool {
+		_, empty := it.recallEvents(func(e *event) bool { return e.of == b && b.recalled })
+		return empty
+	})
 	for _, it := range u.items {
 		for _, e := range it.held() {
 			if e.of == b {
-				e.message, e.withdrawn = b.message, b.recalled
+				e.message = b.message
 			}
 		}
 	}

@@ -160,7 +160,7 @@ func (o *owner) dismiss() {
 	}
 	switch id, how := o.unread[o.r.IntN(len(o.unread))].id, o.oneOf("read", "read", "archived", "recall", "all"); how {
 	case "recall":
-		o.asBackend("DELETE", o.notification(id), nil)
+		o.asBackend("DELETE", o.notification(id)+"?only=group", nil)
 	case "all":
 		o.asUser("POST", "/inbox/read", object{"upTo": o.unread[len(o.unread)-1].id})
 	default:

@@ -54,7 +54,7 @@ func (u *user) recall(f filter) (direct, copies int) {
 			return selected
 		}
 
-		recalled, empty := it.recallEvents(f)
+		recalled, empty := it.recallEvents(func(e *event) bool { return f.selectsExactly(e.draft) })
 		for _, e := range recalled {
 			count(e.of != nil)
 		}

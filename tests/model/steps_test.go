@@ -272,7 +272,7 @@ func (w *walker) changeItem() {
 	i := len(ids) - 1 - w.r.IntN(min(len(ids), 5))
 	switch path := fmt.Sprint(pathOf(name), "/notifications/", ids[i]); w.r.IntN(3) {
 	case 0:
-		w.call("DELETE", path, nil, nil)
+		w.call("DELETE", path+"?only=group", nil, nil)
 		u.items = slices.Delete(u.items, i, i+1)
 	case 1:
 		if it := u.items[i]; it.of == nil || !it.of.everyone { // the model does not track an announcement's revisions

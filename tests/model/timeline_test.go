@@ -30,7 +30,7 @@ func (u *user) story(it *item) story {
 	if last != it && slices.Contains(u.items, last) {
 		s.Cause = "recalled"
 		for _, e := range last.held() {
-			if e.number == it.published && !e.withdrawn {
+			if e.number == it.published {
 				s = story{"replaced", e.message}
 			}
 		}

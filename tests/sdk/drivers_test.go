@@ -156,7 +156,11 @@ func callGo(ctx context.Context, c call) (any, error) {
 	method := reflect.ValueOf(client).MethodByName(strings.ToUpper(c.Method[:1]) + c.Method[1:])
 	in := []reflect.Value{reflect.ValueOf(ctx)}
 	for _, arg := range append(c.Args[:len(c.Args):len(c.Args)], options)[:method.Type().NumIn()-1] {
-		value := reflect.New(method.Type().In(len(in)))
+		argType := method.Type().In(len(in))
+		if method.Type().IsVariadic() && len(in) == method.Type().NumIn()-1 {
+			argType = argType.Elem()
+		}
+		value := reflect.New(argType)
 		if err := json.Unmarshal(must(json.Marshal(arg)), value.Interface()); err != nil {
 			panic(err)
 		}

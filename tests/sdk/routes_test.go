@@ -140,6 +140,23 @@ func recallRoutes(s *scene, user string) {
 	s.ok("recallBroadcastEvent", id)
 	holds("ana")
 
+	for _, options := range []with{{}, {"wholeGroup": true}} {
+		want := map[bool]string{false: "only=event", true: "only=group"}[len(options) > 0]
+		other := user + " " + want
+		s.ok("addMembers", "grouped", list{other})
+		id := event(obj{"userId": other}, "di").at("id").v
+		broadcast := event(obj{"topics": list{"grouped"}, "workspace": "acme"}, "ed").at("broadcast").v
+
+		s.sent(-1)
+		s.ok("recallNotification", other, id, options)
+		s.ok("recallBroadcast", broadcast, options)
+		for _, r := range s.sent(2) {
+			if !strings.HasSuffix(fmt.Sprint(r.url), "?"+want) {
+				s.Errorf("%s has no %s", r.url, want)
+			}
+		}
+	}
+
 	s.ok("addMembers", "leavers", list{user})
 	s.ok("notify", obj{"topics": list{"leavers"}, "message": "members"})
 	holds("ana", "members")

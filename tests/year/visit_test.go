@@ -93,7 +93,7 @@ func (y *year) change(u *user, e *inboxmodel.Entry, id notify.ID, change int) {
 		e.Text = y.unique("title")
 		y.backend("PATCH", path, object{"message": message(e.Text)})
 	case 5:
-		y.backend("DELETE", path, nil)
+		y.backend("DELETE", path+"?only=group", nil)
 		u.inbox.Recall(e.ID)
 	case 6:
 		y.browser(u, "POST", "/inbox/action", object{"id": id, "action": "approve"})

@@ -4,7 +4,7 @@
 -- KEYS  as in queue.lua
 -- ARGV  1 its id
 --       2 the new message, or '' to recall it
---       3 'event' if a recall removes only this event from a group, else ''
+--       3 for a recall, 'event' to remove only this event from a group, or 'group' to remove the whole group
 --       4 the new message's title
 -- Returns 'changed' with its mode and revision, 'recalled' for an edit that comes too late, or 'missing'.
 
@@ -25,7 +25,8 @@ if message ~= '' then
   redis.call('HSET', job, 'message', message, 'title', ARGV[4])
 else
   redis.call('HDEL', job, 'message', 'title') -- after this write a full Redis accepts the others
-  redis.call('HSET', job, 'recalled', digits(now), 'only', ARGV[3])
+  -- Release 0.13.0 takes any value of 'only' for 'event', so a whole group has a field of its own.
+  redis.call('HSET', job, 'recalled', digits(now), ARGV[3] == 'group' and 'whole' or 'only', ARGV[3])
 end
 if not j.begun then -- there are no copies
   if message == '' then

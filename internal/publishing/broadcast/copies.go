@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"herald/internal/inbox"
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
 )
@@ -99,12 +100,10 @@ func (b *Broadcasts) revise(ctx context.Context, list []revision) error {
 			continue
 		}
 		all.Go(func() (err error) {
-			switch {
-			case c.of.recalled && c.of.onlyEvent && c.of.group != "":
-				err = b.broker.Boxes().RecallTraced(ctx, c.userID, c.id, c.of.group)
-			case c.of.recalled:
-				err = b.broker.RecallCopy(ctx, c.userID, c.id, c.of.onlyEvent)
-			default:
+			if c.of.recalled {
+				recall := inbox.CopyRecall{ID: c.id, OnlyEvent: c.of.onlyEvent, WholeGroup: c.of.wholeGroup, Trace: c.of.group}
+				err = b.broker.RecallCopy(ctx, c.userID, recall)
+			} else {
 				err = b.broker.Boxes().UpdateCopy(ctx, c.userID, c.id, c.of.draft.Message)
 			}
 			if foreign(err) {

@@ -25,8 +25,8 @@ func TestOneEventOfABroadcastCanBeRecalled(t *testing.T) {
 		if a := n.Backend("DELETE", "/broadcasts/"+ids["bo"]+"?only=item", ""); a.Status != 400 {
 			t.Errorf("an unknown only got %d %s", a.Status, a.Body)
 		}
-		for _, author := range []string{"bo", "di"} {
-			n.ok("DELETE", "/broadcasts/"+ids[author]+"?only=event", "")
+		for author, query := range map[string]string{"bo": "?only=event", "di": ""} {
+			n.ok("DELETE", "/broadcasts/"+ids[author]+query, "")
 			n.reach(ids[author], broadcast.Recalled)
 		}
 		n.has("ana", `"by cy"`)
@@ -37,6 +37,60 @@ func TestOneEventOfABroadcastCanBeRecalled(t *testing.T) {
 			t.Errorf("an edit with an action that cannot be shown got %s", got)
 		}
 	}
+}
+
+func TestRecallOfABroadcastCanRemoveItsWholeGroup(t *testing.T) {
+	t.Parallel()
+
+	for _, audience := range []string{`"topics":["t"]`, `"everyone":true`} {
+		n := start(t, "REDIS_URL="+redistest.Start(t).URL())
+		n.members("add", "t", "ana")
+
+		// After eight later events, the group only counts the broadcast.
+		for _, later := range []int{0, 1, 8} {
+			const direct = `{"userId":"ana","group":{"key":"g"},"message":"direct"}`
+			n.ok("POST", "/notify", direct)
+			id := n.send(`{` + audience + `,"group":{"key":"g"},"message":"broadcast"}`)
+			n.reach(id, broadcast.Done)
+			n.has("ana", `"broadcast"`)
+
+			for range later {
+				n.ok("POST", "/notify", direct)
+			}
+
+			n.ok("DELETE", "/broadcasts/"+id+"?only=group", "")
+			n.reach(id, broadcast.Recalled)
+			n.has("ana")
+		}
+	}
+}
+
+// Release 0.13.0 records a recall without only=event like this. It removes a group only where the broadcast is the
+// newest event.
+func TestRunningRecallKeepsItsMeaning(t *testing.T) {
+	t.Parallel()
+	redis := redistest.Start(t)
+	n := start(t, "REDIS_URL="+redis.URL())
+
+	for _, user := range []string{"ana", "bo"} {
+		n.ok("POST", "/notify", `{"userId":"`+user+`","group":{"key":"g"},"message":"earlier"}`)
+	}
+	id := n.send(`{"everyone":true,"group":{"key":"g"},"message":"broadcast"}`)
+	n.has("ana", `"broadcast"`)
+	n.has("bo", `"broadcast"`)
+	n.ok("POST", "/notify", `{"userId":"bo","group":{"key":"g"},"message":"later"}`)
+
+	rdb := redis.Client()
+	for _, key := range rdb.Keys(t.Context(), "*"+id).Val() {
+		if rdb.HExists(t.Context(), key, "mode").Val() {
+			rdb.HSet(t.Context(), key, "recalled", 1, "only", "", "rev", 2, "applied", 2)
+		}
+	}
+
+	n = start(t, "REDIS_URL="+redis.URL())
+	n.ok("DELETE", "/broadcasts/"+id, "")
+	n.has("ana")
+	n.has("bo", `"later"`)
 }
 
 // The item keeps the id of the recalled copy, but shows another event.

@@ -46,6 +46,7 @@ type record struct {
 	rev             int64 // 1, and one more for each edit or recall after it has begun
 	recalled        bool
 	onlyEvent       bool // the recall leaves the other events of a group
+	wholeGroup      bool // the recall removes each copy's group; see inbox.CopyRecall
 	moved           bool // its pages may be outside the common slot
 
 	// Written by the node that has the lease.
@@ -84,7 +85,7 @@ func parseRecord(id string, fields map[string]string) (*record, error) {
 		rev: number("rev"), recalled: fields["recalled"] != "", cursor: fields["cursor"], page: fields["page"], sent: fields["sent"] != "",
 		applied: number("applied"), fixing: number("fixing"), fixed: fields["fixed"], paused: fields["paused"], members: number("members"),
 		onlyEvent: fields["only"] != "", largest: number("largest"), tally: tally{number("delivered"), number("skipped"), number("failed")},
-		moved: fields["moved"] != "", emailID: fields["email"],
+		wholeGroup: fields["whole"] != "", moved: fields["moved"] != "", emailID: fields["email"],
 	}
 	r.audience.Topics, r.draft.Message = split(fields["topics"]), []byte(fields["message"])
 	if fields["draft"] == "" {
@@ -112,7 +113,7 @@ func split(lines string) []string {
 }
 
 // statusFields are those of a record that a Status needs.
-var statusFields = strings.Fields("v mode kind about ref workspace group email topics at lasts begun finished rev recalled only applied paused members delivered skipped failed")
+var statusFields = strings.Fields("v mode kind about ref workspace group email topics at lasts begun finished rev recalled only whole applied paused members delivered skipped failed")
 
 // allFields adds what a copy needs.
 var allFields = append([]string{"audience", "draft", "message"}, statusFields...)

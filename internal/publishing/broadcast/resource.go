@@ -31,7 +31,7 @@ func (j *job) renewResourceIndexIfLate(ctx context.Context) error {
 	return j.b.addToResourceIndex(ctx, j.id, j.r.thing, j.r.ref, time.Time{})
 }
 
-// ChangeSelected edits or recalls each of the given broadcasts that matches sel, as Broadcasts.Change does, and returns
+// ChangeSelected edits or recalls each of the given broadcasts that matches sel, as Edit and Recall do, and returns
 // how many it has changed. If a user's copy of a broadcast is an event in a group, a recall removes only that event,
 // and not the whole group. The reason is that the recall may reach some users after ChangeSelected has returned, and
 // their groups may have gained newer events by then. It fails with redisx.ErrUnavailable.

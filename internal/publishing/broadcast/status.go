@@ -57,7 +57,7 @@ type Status struct {
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	ExpiresAt  time.Time `json:"expiresAt,omitzero"` // of one to everyone
 
-	Warnings []string `json:"warnings,omitempty"` // about an edit or a recall
+	Warnings []string `json:"warnings,omitempty"` // about an edit
 
 	EmailID string `json:"-"`
 }
@@ -158,18 +158,22 @@ func (b *Broadcasts) oldest(ctx context.Context, most int) ([]string, error) {
 	return append(begun.Val(), scheduled.Val()...), nil
 }
 
-// changeWait is how long Change waits for the copies to follow.
+// changeWait is how long an edit or a recall waits for the copies to follow.
 const changeWait = 3 * time.Second
 
-// Change replaces the message of a broadcast and of all its copies, or with a nil message recalls them. It
-// returns when the copies of a job have followed, or after changeWait; the status tells which. It fails with
-// ErrNotFound or redisx.ErrUnavailable.
-func (b *Broadcasts) Change(ctx context.Context, id string, message []byte) (Status, error) {
+// Edit replaces the message of a broadcast and of all its copies. It returns when the copies of a job have followed,
+// or after changeWait; the status tells which. It fails with ErrNotFound or redisx.ErrUnavailable.
+func (b *Broadcasts) Edit(ctx context.Context, id string, message []byte) (Status, error) {
 	return b.change(ctx, id, message, "")
 }
 
-// RecallEvent is a recall that leaves the other events of each copy's group.
-func (b *Broadcasts) RecallEvent(ctx context.Context, id string) (Status, error) {
+// Recall removes a broadcast's copies, and returns as Edit does. A copy's group keeps its other events, unless
+// wholeGroup is set. If the broadcast is already recalled, the first recall's choice stands.
+func (b *Broadcasts) Recall(ctx context.Context, id string, wholeGroup bool) (Status, error) {
+	if wholeGroup {
+		return b.change(ctx, id, nil, "group")
+	}
+
 	return b.change(ctx, id, nil, "event")
 }
 
@@ -222,19 +226,7 @@ func (b *Broadcasts) awaitChange(ctx context.Context, id string, rev int64, unti
 
 		waits := r.applied < rev && (r.recalled || r.paused == "")
 		if !waits || time.Now().After(until) || !redisx.Sleep(ctx, backoff.Delay(attempt)) {
-			return r.statusAfterChange(), nil
+			return r.status(), nil
 		}
 	}
-}
-
-const wholeGroupsWarning = "whole groups were recalled: where this broadcast was a group's newest event, the earlier events went with it. " +
-	"Next time, add ?only=event to leave them"
-
-func (r *record) statusAfterChange() Status {
-	s := r.status()
-	if r.recalled && !r.onlyEvent && r.group != "" && r.begun != 0 {
-		s.Warnings = []string{wholeGroupsWarning}
-	}
-
-	return s
 }

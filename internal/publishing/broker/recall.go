@@ -27,10 +27,9 @@ func (b *Broker) RecallFromGroup(ctx context.Context, userID string, id, origin 
 	return found, err
 }
 
-// RecallCopy recalls the copy of a broadcast, or with onlyEvent its event. After the copy's event was
-// recalled, its group's item may keep the id; that item stays.
-func (b *Broker) RecallCopy(ctx context.Context, userID string, id notify.ID, onlyEvent bool) error {
-	rewound, err := b.boxes.RecallCopy(ctx, userID, id, onlyEvent)
+// RecallCopy recalls a user's copy of a broadcast.
+func (b *Broker) RecallCopy(ctx context.Context, userID string, recall inbox.CopyRecall) error {
+	rewound, err := b.boxes.RecallCopy(ctx, userID, recall)
 	b.leaveDigests(ctx, userID, rewound)
 	return err
 }

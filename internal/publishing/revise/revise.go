@@ -245,7 +245,7 @@ func (r Reviser) changeStored(ctx context.Context, userID string, m inbox.Match,
 		return r.Broker.RecallFromGroup(ctx, userID, m.ID, m.Origin)
 	}
 
-	return r.Broker.Boxes().RecallItem(ctx, userID, m.ID)
+	return r.Broker.Boxes().Recall(ctx, userID, m.ID)
 }
 
 func (r Reviser) changeSchedules(ctx context.Context, userIDs []string, c Change) (int, error) {

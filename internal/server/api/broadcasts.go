@@ -96,7 +96,6 @@ func broadcastRoutes(b *broadcast.Broadcasts, contents *emailcontent.Store) []mo
 		}
 		if method == "DELETE" {
 			one.Rejects |= module.Events
-			one.Narrow += ", and for one event of a group, ?only=event"
 			one.Filters = []string{"only"}
 		}
 
@@ -116,16 +115,12 @@ type broadcastChanges struct {
 }
 
 func (a broadcastChanges) recall(r module.Request, id string) (s broadcast.Status, _ error) {
-	onlyEvent, err := notify.ParseOnly(r.Query("only"))
+	wholeGroup, err := notify.ParseOnly(r.Query("only"))
 	if err != nil {
 		return s, err
 	}
 
-	if onlyEvent {
-		s, err = a.broadcasts.RecallEvent(r.Context(), id)
-	} else {
-		s, err = a.broadcasts.Change(r.Context(), id, nil)
-	}
+	s, err = a.broadcasts.Recall(r.Context(), id, wholeGroup)
 	if err != nil {
 		return s, err
 	}
@@ -154,7 +149,7 @@ func (a broadcastChanges) edit(r module.Request, id string) (s broadcast.Status,
 		return s, err
 	}
 
-	s, err = a.broadcasts.Change(r.Context(), id, edit.Message)
+	s, err = a.broadcasts.Edit(r.Context(), id, edit.Message)
 	s.Warnings = warnings
 
 	return s, err

@@ -94,7 +94,7 @@ func (a workspacesAPI) put(r module.Request, id string) (any, error) {
 
 const workspaceStaysWarning = "only the name and look are removed: the workspace's notifications, pending emails, digests and push notifications, " +
 	"scheduled notifications, broadcasts, topics, mutes and preferences stay. To close it, stop publishing there, " +
-	"send DELETE /broadcasts/<id>?only=event for each broadcast with this workspace in GET /broadcasts, " +
+	"send DELETE /broadcasts/<id> for each broadcast with this workspace in GET /broadcasts, " +
 	"and send DELETE /users/<user>/workspaces/%s?topics=<prefix>* for each of its users"
 
 func (a workspacesAPI) delete(r module.Request, id string) (any, error) {

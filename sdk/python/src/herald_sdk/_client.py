@@ -493,26 +493,27 @@ class Herald:
         body = encode({"via": via, "liftSuppression": True})
         self._transport.send(Call("POST", path, body, once=True))
 
-    def recall_notification(self, user_id: UserId, id: int) -> None:
+    def recall_notification(self, user_id: UserId, id: int, *, whole_group: bool = False) -> None:
         """Recalls (deletes) one user's notification.
 
         It disappears from the inbox and from open pages, and its fallback is canceled.
 
-        Recalling a group removes all of the group's events. To remove only one, use `recall_event`.
-        The call fails with the code `not_found` if the notification is already gone.
+        If it is an event of a group, the group keeps its other events, unless you set
+        `whole_group`. The call fails with the code `not_found` if the notification is already gone.
 
         The API key needs the scope `publish`.
 
         Args:
             user_id: The user's ID.
             id: The notification's ID, from its receipt or from `list_inbox`.
+            whole_group: Removes the whole inbox item with all of its group's events.
 
         Example:
             receipt = herald.notify({"userId": "ana", "message": "Bo is calling"})
 
             herald.recall_notification("ana", receipt["id"])
         """
-        self._send("DELETE", _path("users", user_id, "notifications", id))
+        self._send("DELETE", _path("users", user_id, "notifications", id) + _only(whole_group))
 
     def recall_event(self, user_id: UserId, id: int) -> None:
         """Removes one event from a user's grouped notification, and keeps the group's other events.
@@ -526,7 +527,7 @@ class Herald:
             user_id: The user's ID.
             id: The ID that `notify` returned for the event.
         """
-        self._send("DELETE", _path("users", user_id, "notifications", id) + "?only=event")
+        self.recall_notification(user_id, id)
 
     def recall_workspace(self, user_id: UserId, workspace: str | int) -> int:
         """Recalls (deletes) all of a user's notifications in one workspace, including archived and
@@ -1393,21 +1394,22 @@ class Herald:
         """
         self._send("PATCH", _path("broadcasts", id), _edit(message, email))
 
-    def recall_broadcast(self, id: str) -> None:
+    def recall_broadcast(self, id: str, *, whole_group: bool = False) -> None:
         """Stops a broadcast, and recalls (deletes) every recipient's copy.
 
-        If a copy is the newest event of a group, the whole group is deleted with it, and you get a
-        warning. For grouped notifications, use `recall_broadcast_event` instead.
+        If a copy is an event of a group, the group keeps its other events, unless you set
+        `whole_group`.
 
         The API key needs the scope `broadcast`.
 
         Args:
             id: The value of `broadcast` in the notification's receipt.
+            whole_group: Removes each recipient's whole inbox item with all of its group's events.
         """
-        self._send("DELETE", _path("broadcasts", id))
+        self._send("DELETE", _path("broadcasts", id) + _only(whole_group))
 
     def recall_broadcast_event(self, id: str) -> None:
-        """Recalls a broadcast like `recall_broadcast`, but keeps the other events in the
+        """Does the same as `recall_broadcast` without options. It keeps the other events in the
         recipients' groups.
 
         The API key needs the scope `broadcast`.
@@ -1415,7 +1417,7 @@ class Herald:
         Args:
             id: The value of `broadcast` in the notification's receipt.
         """
-        self._send("DELETE", _path("broadcasts", id) + "?only=event")
+        self.recall_broadcast(id)
 
     def create_session(
         self, user_id: UserId, data: Mapping[str, Any] | None = None
@@ -1660,6 +1662,11 @@ class Herald:
             if page.get("next") is None:
                 return
             query[cursor] = page["next"]
+
+
+def _only(whole_group: bool) -> str:
+    # Without "only", a gateway of release 0.13.0 would remove the whole group.
+    return "?only=group" if whole_group else "?only=event"
 
 
 def _edit(message: Any, email: schema.Email | None) -> dict[str, Any]:

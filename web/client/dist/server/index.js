@@ -765,13 +765,14 @@ var Herald = class {
    * Recalls (deletes) one user's notification. It disappears from the inbox and from open pages,
    * and its fallback is canceled.
    *
-   * Recalling a group removes all of the group's events. To remove only one, use `recallEvent`. The
-   * call fails with the code `not_found` if the notification is already gone.
+   * If it is an event of a group, the group keeps its other events, unless you set `wholeGroup`.
+   * The call fails with the code `not_found` if the notification is already gone.
    *
    * The API key needs the scope `publish`.
    *
    * @param userId The user's ID.
    * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @param options Whether to remove the whole group, and a signal that cancels the call.
    * @example
    * ```ts
    * const {id} = await herald.notify({userId: 'ana', message: 'Bo is calling'});
@@ -780,7 +781,7 @@ var Herald = class {
    * ```
    */
   async recallNotification(userId, id, options) {
-    await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);
+    await this.#recall(path`/users/${userId}/notifications/${id}`, options);
   }
   /**
    * Removes one event from a user's grouped notification, and keeps the group's other events.
@@ -1460,19 +1461,20 @@ var Herald = class {
   /**
    * Stops a broadcast, and recalls (deletes) every recipient's copy.
    *
-   * If a copy is the newest event of a group, the whole group is deleted with it, and you get a
-   * warning. For grouped notifications, use `recallBroadcastEvent` instead.
+   * If a copy is an event of a group, the group keeps its other events, unless you set
+   * `wholeGroup`.
    *
    * The API key needs the scope `broadcast`.
    *
    * @param id The value of `broadcast` in the notification's receipt.
+   * @param options Whether to remove the whole group, and a signal that cancels the call.
    */
   async recallBroadcast(id, options) {
-    await this.#send("DELETE", path`/broadcasts/${id}`, options);
+    await this.#recall(path`/broadcasts/${id}`, options);
   }
   /**
-   * Recalls a broadcast like `recallBroadcast`, but keeps the other events in the recipients'
-   * groups.
+   * Does the same as `recallBroadcast` without `wholeGroup`. It keeps the other events in the
+   * recipients' groups.
    *
    * The API key needs the scope `broadcast`.
    *
@@ -1690,6 +1692,10 @@ var Herald = class {
   }
   #signalOf(options) {
     return this.#transport.checked(options, ["signal"])?.signal;
+  }
+  #recall(target, options) {
+    const { wholeGroup, signal } = this.#transport.checked(options, ["wholeGroup", "signal"]) ?? {};
+    return this.#send("DELETE", target + search({ only: wholeGroup ? "group" : "event" }), { signal });
   }
   #edit(target, message, options) {
     const { email, signal } = this.#transport.checked(options, ["email", "signal"]) ?? {};

@@ -110,6 +110,12 @@ export interface OptionsFilter {
   workspace?: Name;
 }
 
+/** The options for `recallNotification` and `recallBroadcast`. */
+export interface RecallOptions extends CallOptions {
+  /** Removes the whole inbox item with all of its group's events, instead of one event. */
+  wholeGroup?: boolean;
+}
+
 /** The options for `leaveWorkspace`. */
 export interface LeaveOptions {
   /**
@@ -466,13 +472,14 @@ export class Herald {
    * Recalls (deletes) one user's notification. It disappears from the inbox and from open pages,
    * and its fallback is canceled.
    *
-   * Recalling a group removes all of the group's events. To remove only one, use `recallEvent`. The
-   * call fails with the code `not_found` if the notification is already gone.
+   * If it is an event of a group, the group keeps its other events, unless you set `wholeGroup`.
+   * The call fails with the code `not_found` if the notification is already gone.
    *
    * The API key needs the scope `publish`.
    *
    * @param userId The user's ID.
    * @param id The notification's ID, from its receipt or from `listInbox`.
+   * @param options Whether to remove the whole group, and a signal that cancels the call.
    * @example
    * ```ts
    * const {id} = await herald.notify({userId: 'ana', message: 'Bo is calling'});
@@ -480,8 +487,8 @@ export class Herald {
    * if (id) await herald.recallNotification('ana', id);
    * ```
    */
-  async recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void> {
-    await this.#send('DELETE', path`/users/${userId}/notifications/${id}`, options);
+  async recallNotification(userId: UserId, id: number, options?: RecallOptions): Promise<void> {
+    await this.#recall(path`/users/${userId}/notifications/${id}`, options);
   }
 
   /**
@@ -1219,20 +1226,21 @@ export class Herald {
   /**
    * Stops a broadcast, and recalls (deletes) every recipient's copy.
    *
-   * If a copy is the newest event of a group, the whole group is deleted with it, and you get a
-   * warning. For grouped notifications, use `recallBroadcastEvent` instead.
+   * If a copy is an event of a group, the group keeps its other events, unless you set
+   * `wholeGroup`.
    *
    * The API key needs the scope `broadcast`.
    *
    * @param id The value of `broadcast` in the notification's receipt.
+   * @param options Whether to remove the whole group, and a signal that cancels the call.
    */
-  async recallBroadcast(id: string, options?: CallOptions): Promise<void> {
-    await this.#send('DELETE', path`/broadcasts/${id}`, options);
+  async recallBroadcast(id: string, options?: RecallOptions): Promise<void> {
+    await this.#recall(path`/broadcasts/${id}`, options);
   }
 
   /**
-   * Recalls a broadcast like `recallBroadcast`, but keeps the other events in the recipients'
-   * groups.
+   * Does the same as `recallBroadcast` without `wholeGroup`. It keeps the other events in the
+   * recipients' groups.
    *
    * The API key needs the scope `broadcast`.
    *
@@ -1469,6 +1477,13 @@ export class Herald {
 
   #signalOf(options?: CallOptions): AbortSignal | undefined {
     return this.#transport.checked(options, ['signal'])?.signal;
+  }
+
+  #recall(target: string, options?: RecallOptions) {
+    const {wholeGroup, signal} = this.#transport.checked(options, ['wholeGroup', 'signal']) ?? {};
+
+    // Without "only", a gateway of release 0.13.0 would remove the whole group.
+    return this.#send('DELETE', target + search({only: wholeGroup ? 'group' : 'event'}), {signal});
   }
 
   #edit(target: string, message: unknown, options?: UpdateOptions) {

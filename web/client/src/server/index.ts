@@ -1,8 +1,8 @@
 // herald-client/server: the SDK for backends. It uses only fetch and WebCrypto.
 export {Herald} from './client.js';
 export type {
-  CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, ResubscribeOptions, Selection, StatsFilter, TimelineFilter,
-  UpdateOptions,
+  CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, RecallOptions, ResubscribeOptions, Selection, StatsFilter,
+  TimelineFilter, UpdateOptions,
 } from './client.js';
 export type {DiscardSelection} from './discard.js';
 export {HeraldError} from './error.js';

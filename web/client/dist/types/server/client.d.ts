@@ -87,6 +87,11 @@ export interface OptionsFilter {
     /** Gets the choices for this workspace's preferences. The default is the general preferences. */
     workspace?: Name;
 }
+/** The options for `recallNotification` and `recallBroadcast`. */
+export interface RecallOptions extends CallOptions {
+    /** Removes the whole inbox item with all of its group's events, instead of one event. */
+    wholeGroup?: boolean;
+}
 /** The options for `leaveWorkspace`. */
 export interface LeaveOptions {
     /**
@@ -371,13 +376,14 @@ export declare class Herald {
      * Recalls (deletes) one user's notification. It disappears from the inbox and from open pages,
      * and its fallback is canceled.
      *
-     * Recalling a group removes all of the group's events. To remove only one, use `recallEvent`. The
-     * call fails with the code `not_found` if the notification is already gone.
+     * If it is an event of a group, the group keeps its other events, unless you set `wholeGroup`.
+     * The call fails with the code `not_found` if the notification is already gone.
      *
      * The API key needs the scope `publish`.
      *
      * @param userId The user's ID.
      * @param id The notification's ID, from its receipt or from `listInbox`.
+     * @param options Whether to remove the whole group, and a signal that cancels the call.
      * @example
      * ```ts
      * const {id} = await herald.notify({userId: 'ana', message: 'Bo is calling'});
@@ -385,7 +391,7 @@ export declare class Herald {
      * if (id) await herald.recallNotification('ana', id);
      * ```
      */
-    recallNotification(userId: UserId, id: number, options?: CallOptions): Promise<void>;
+    recallNotification(userId: UserId, id: number, options?: RecallOptions): Promise<void>;
     /**
      * Removes one event from a user's grouped notification, and keeps the group's other events.
      *
@@ -940,17 +946,18 @@ export declare class Herald {
     /**
      * Stops a broadcast, and recalls (deletes) every recipient's copy.
      *
-     * If a copy is the newest event of a group, the whole group is deleted with it, and you get a
-     * warning. For grouped notifications, use `recallBroadcastEvent` instead.
+     * If a copy is an event of a group, the group keeps its other events, unless you set
+     * `wholeGroup`.
      *
      * The API key needs the scope `broadcast`.
      *
      * @param id The value of `broadcast` in the notification's receipt.
+     * @param options Whether to remove the whole group, and a signal that cancels the call.
      */
-    recallBroadcast(id: string, options?: CallOptions): Promise<void>;
+    recallBroadcast(id: string, options?: RecallOptions): Promise<void>;
     /**
-     * Recalls a broadcast like `recallBroadcast`, but keeps the other events in the recipients'
-     * groups.
+     * Does the same as `recallBroadcast` without `wholeGroup`. It keeps the other events in the
+     * recipients' groups.
      *
      * The API key needs the scope `broadcast`.
      *

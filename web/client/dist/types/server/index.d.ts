@@ -1,5 +1,5 @@
 export { Herald } from './client.js';
-export type { CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, ResubscribeOptions, Selection, StatsFilter, TimelineFilter, UpdateOptions, } from './client.js';
+export type { CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, RecallOptions, ResubscribeOptions, Selection, StatsFilter, TimelineFilter, UpdateOptions, } from './client.js';
 export type { DiscardSelection } from './discard.js';
 export { HeraldError } from './error.js';
 export type { NotifyOptions } from './publish.js';
