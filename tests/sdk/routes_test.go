@@ -140,23 +140,6 @@ func recallRoutes(s *scene, user string) {
 	s.ok("recallBroadcastEvent", id)
 	holds("ana")
 
-	for _, options := range []with{{}, {"wholeGroup": true}} {
-		want := map[bool]string{false: "only=event", true: "only=group"}[len(options) > 0]
-		other := user + " " + want
-		s.ok("addMembers", "grouped", list{other})
-		id := event(obj{"userId": other}, "di").at("id").v
-		broadcast := event(obj{"topics": list{"grouped"}, "workspace": "acme"}, "ed").at("broadcast").v
-
-		s.sent(-1)
-		s.ok("recallNotification", other, id, options)
-		s.ok("recallBroadcast", broadcast, options)
-		for _, r := range s.sent(2) {
-			if !strings.HasSuffix(fmt.Sprint(r.url), "?"+want) {
-				s.Errorf("%s has no %s", r.url, want)
-			}
-		}
-	}
-
 	s.ok("addMembers", "leavers", list{user})
 	s.ok("notify", obj{"topics": list{"leavers"}, "message": "members"})
 	holds("ana", "members")
@@ -308,4 +291,26 @@ func badOptions(s *scene) {
 	}
 	s.client["apiKey"] = gatewaytest.Key + "\r\n" // as read from a file
 	s.ok("getPresence", "options")
+}
+
+// Gateways of release 0.13.0 remove the whole group unless a recall has only=event.
+func recallScopes(s *scene) {
+	for _, c := range []struct {
+		method, want string
+		args         []any
+	}{
+		{"recallNotification", "event", []any{"ana", 1}},
+		{"recallEvent", "event", []any{"ana", 1}},
+		{"recallBroadcast", "event", []any{"b"}},
+		{"recallBroadcastEvent", "event", []any{"b"}},
+		{"recallNotification", "group", []any{"ana", 1, with{"wholeGroup": true}}},
+		{"recallBroadcast", "group", []any{"b", with{"wholeGroup": true}}},
+	} {
+		s.allowInvalid()
+		s.fails("not_found", c.method, c.args...)
+
+		if got := fmt.Sprint(s.sent(1)[0].url); !strings.HasSuffix(got, "?only="+c.want) {
+			s.Errorf("%s sends %s, want only=%s", c.method, got, c.want)
+		}
+	}
 }

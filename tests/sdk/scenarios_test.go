@@ -41,6 +41,7 @@ var scenarios = []struct {
 	{"a discard sends exactly its selection, or nothing", discardSelections, false},
 	{"a discard is retried only if that cannot widen it", discardRetries, false},
 	{"a recall for all users outlasts the timeout, and reports a missing route", slowRecalls, false},
+	{"a recall removes one event unless it asks for the group", recallScopes, false},
 	{"errors are typed", typedErrors, false},
 	{"bad options are rejected without repeating them", badOptions, true},
 	{"user tokens", tokens, true},

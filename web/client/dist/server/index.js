@@ -1080,9 +1080,10 @@ var Herald = class {
   /**
    * Replaces a user's general preferences.
    *
-   * The user's unsubscribes stay in force. `emailSchedule`, `digestAt`, `timezone`, `pausedUntil`,
-   * `pausedDays` and `linked` keep their stored values if you leave them out. To change only some
-   * preferences, use `updatePreferences`.
+   * The user's unsubscribes stay in force. The switches, muted kinds and quiet hours that the user
+   * has set stay if you leave them out. So do `emailSchedule`, `digestAt`, `timezone`,
+   * `pausedUntil`, `pausedDays` and `linked`. To change only some preferences, use
+   * `updatePreferences`.
    *
    * The API key needs the scope `publish`.
    *
