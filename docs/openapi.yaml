@@ -6028,6 +6028,23 @@ paths:
                           The number of messages in the channel's queue on all nodes, including
                           retries and resends. It is absent while the queue is empty.
                       oldestAgeMs: { $ref: '#/components/schemas/QueueAge' }
+                  preferences:
+                    description: |
+                      Present while messages wait because your app doesn't return their users'
+                      preferences from `HERALD_RECIPIENTS_URL`.
+                    type: object
+                    required: [status]
+                    properties:
+                      status:
+                        enum: [paused]
+                        description: These users' messages are paused.
+                      reply:
+                        type: string
+                        description: Why the last request to your app failed.
+                      at:
+                        type: string
+                        format: date-time
+                        description: When that request failed.
                   channels:
                     description: |
                       The state of each custom channel, by its name. It is present if you have
@@ -8801,7 +8818,7 @@ components:
 
             | `state` | Values of `reason` |
             |---|---|
-            | `pending` | `planned`, `digest`, `quiet_hours`, `user_paused`, `queued`, `retrying`, `paused` |
+            | `pending` | `planned`, `digest`, `quiet_hours`, `user_paused`, `no_preferences`, `queued`, `retrying`, `paused` |
             | `sent` | `sent` |
             | `skipped` | `acked`, `seen`, `read`, `archived`, `muted`, `turned_off`, `user_paused`, `no_receiver`, `suppressed`, `not_configured`, `left_topic`, `expired`, `recalled`, `replaced`, `gone`, `cancelled`, `discarded` |
             | `failed` | `rejected`, `receiver_gone`, `given_up` (retries exhausted) |
@@ -9901,8 +9918,8 @@ components:
           type: string
     FailedOpen:
       description: |
-        Present if the recipient's preferences weren't available, so Herald delivered the
-        notification without checking them.
+        Present if the recipient's preferences weren't available, so the notification reached the
+        inbox without a check. Its emails and push notifications wait for the preferences.
       const: true
     Warnings:
       description: |

@@ -226,8 +226,8 @@ type Receipt struct {
 	// Whether a device received the notification in time. It is set if you passed WaitForAck.
 	Acknowledged bool `json:"acknowledged,omitzero"`
 
-	// Whether Herald delivered the notification without checking the user's preferences, because
-	// they were unavailable.
+	// Whether the notification reached the inbox without a check of the user's preferences, because
+	// they were unavailable. Its emails and push notifications wait for them.
 	FailedOpen bool `json:"failedOpen,omitzero"`
 
 	// Descriptions of anything that Herald accepted but that probably won't work as you intended.

@@ -182,9 +182,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Notifications are delivered without users' preferences
+          summary: Your app does not return users' preferences
           description: >-
-            `HERALD_RECIPIENTS_URL` does not respond in time.
+            `HERALD_RECIPIENTS_URL` does not respond in time. Inboxes ignore mutes, and emails and
+            push notifications wait.
 
       - alert: HeraldWebhookDisabled
         expr: herald_webhook_disabled == 1

@@ -73,7 +73,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
 	if g.directory != nil {
-		d.Preferences = g.directory.Preferences
+		d.Preferences = g.directory.ForMessage
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),

@@ -18,7 +18,7 @@ type recipientSettings struct {
 	RecipientsURL     string        `name:"recipients-url" placeholder:"URL" help:"Names a route in your app that returns a user's preferences, such as \"https://app.example.com/users/{userId}\". Set it if your app already stores preferences of its own."`
 	RecipientsToken   string        `secret:"" placeholder:"TEXT" help:"Sets the bearer token that the gateway sends to HERALD_RECIPIENTS_URL."`
 	RecipientsTTL     time.Duration `name:"recipients-ttl" default:"60s" help:"Sets how long the preferences from HERALD_RECIPIENTS_URL are cached."`
-	RecipientsTimeout time.Duration `default:"500ms" help:"Sets how long the gateway waits for HERALD_RECIPIENTS_URL to respond. After that, it delivers the notification anyway."`
+	RecipientsTimeout time.Duration `default:"500ms" help:"Sets how long the gateway waits for HERALD_RECIPIENTS_URL to respond. After that, the notification reaches the inbox anyway, and its email or push notification waits for the response."`
 	KindsFile         string        `placeholder:"PATH" help:"Names the kinds file, a JSON file that lists the kinds of notification in your users' preferences. It gives each kind its label and its defaults, and can lock a kind so that users cannot turn it off. The gateway reloads the file when it changes."`
 
 	kinds *recipients.Catalogue
@@ -59,12 +59,15 @@ func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 		body, err := client.GetNow(ctx, recipients.Address(s.RecipientsURL, userID))
 		switch {
 		case errors.Is(err, fetch.ErrNotFound):
-			return recipients.Preferences{}, cache.ErrNotFound
+			return recipients.Preferences{}, nil
 		case err != nil:
 			return recipients.Preferences{}, err
 		}
 		return g.directory.Read(userID, input.Text(body))
-	}, recipients.Options{Cache: preferencesCache{known}, Timeout: s.RecipientsTimeout, Log: g.log, Forgot: g.broker.Preferences().TellQuietChange})
+	}, recipients.Options{
+		Cache: preferencesCache{known}, Timeout: s.RecipientsTimeout, Log: g.log,
+		Forgot: g.broker.Preferences().TellQuietChange, Late: g.broker.Preferences().HearQuietChange,
+	})
 	return api.FetchedPreferences(g.directory, g.budget)
 }
 
@@ -73,7 +76,6 @@ func recipientsCache(ttl, timeout time.Duration) cache.Options[recipients.Prefer
 
 	return cache.Options[recipients.Preferences]{
 		TTL:         ttl,
-		NotFoundTTL: min(ttl, 30*time.Second),
 		Lease:       longest + recipientsBacklog,
 		Wait:        min(timeout, 3*time.Second),
 		LoadTimeout: longest + recipientsQueue,

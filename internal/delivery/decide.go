@@ -34,6 +34,9 @@ type Facts struct {
 
 	Paused bool // the user has paused notifications, and the message is neither urgent nor resent
 
+	// AwaitsApp means that the app has not returned the user's preferences, and the message is neither urgent nor locked.
+	AwaitsApp bool
+
 	Stored, Fetched Wishes // the preferences in Redis, and those of HERALD_RECIPIENTS_URL
 }
 
@@ -76,6 +79,9 @@ type Decision struct {
 	Until  time.Time // with Wait, if it is known
 }
 
+// Postpones reports whether the message is put aside, until quiet hours end or the app returns the user's preferences.
+func (d Decision) Postpones() bool { return d.Reason == QuietHours || d.Reason == NoPreferences }
+
 // Reasons, beside the values of Facts.Met. They are stored, so they never change.
 const (
 	Removed    = "gone"
@@ -88,6 +94,8 @@ const (
 	Suppressed = "suppressed"
 	QuietHours = "quiet_hours"
 	UserPaused = "user_paused"
+
+	NoPreferences = "no_preferences" // it is stored as Queued
 
 	// These come from a queue, not from Decide.
 	Queued  = "queued"
@@ -126,6 +134,8 @@ func Decide(f Facts) Decision {
 		return Decision{Action: Wait, Reason: QuietHours, By: User, Until: until}
 	case f.Paused && f.Channel.Personal && !f.Channel.Scheduled: // the others wait in a window (package sendpolicy)
 		return skip(UserPaused, User)
+	case f.AwaitsApp && f.Channel.Personal:
+		return Decision{Action: Wait, Reason: NoPreferences}
 	}
 	return Decision{Action: Send}
 }

@@ -119,6 +119,7 @@ type Fallback struct {
 	while       delayed.While
 
 	changed     changes
+	appOutage   appOutage
 	dropped     recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
 	failures    redisx.Throttle          // of log lines
 	unaddressed redisx.Throttle

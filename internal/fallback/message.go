@@ -209,9 +209,14 @@ func (m *message) rankOf(ctx context.Context, it *sendpolicy.Verdict) delivery.R
 	return delivery.RankOf(it.Urgency, true)
 }
 
-// postpone puts the message aside until the quiet hours end.
+// postpone puts the message aside until the quiet hours end, or the app returns the user's preferences.
 func (m *message) postpone(ctx context.Context) error {
 	m.noteWait(ctx)
+
+	if m.items[0].Reason == delivery.NoPreferences {
+		return m.awaitApp(ctx)
+	}
+
 	m.record(ctx, m.items[0].Decision)
 
 	return m.f.postpone(ctx, m.ch, m.ranked(ctx), m.overdue)

@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/base/wakeup"
 	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 )
@@ -31,22 +32,32 @@ import (
 type postponed struct {
 	f      *Fallback
 	lane   delivery.Partition
-	alarms *delayed.Queue // their texts only keep them apart, except rescueAlarm
+	alarms *delayed.Queue // their texts only keep them apart, except rescueAlarm and appAlarm
 }
 
 func newPostponed(f *Fallback, lane delivery.Partition, o Options) *postponed {
 	p := &postponed{f: f, lane: lane}
 	p.alarms = delayed.New(f.rdb, delayed.Keys{Keyspace: o.Keys, Queue: lane.PostponedName()}, p.handleAlarm, delayed.Options{
-		Budget: f.budget, Pending: time.Second, Ordered: true, Log: o.Log, Turn: o.Queue.Turn, Added: o.Queue.Added, While: f.while,
+		Budget: f.budget, Pending: time.Second, Ordered: true, Slow: slowAfter, Log: o.Log, Turn: o.Queue.Turn,
+		Added: o.Queue.Added, While: f.while,
 	})
 	return p
 }
 
 func (p *postponed) key(userID string) string { return p.lane.PostponedKey(p.f.keys, userID) }
 
-// postpone puts an item aside until its user's quiet hours end. The time for which it is overdue already counts toward
-// delivery.LongestWait, so that a digest is given up before the keys of its window expire.
+// postpone puts an item aside until its user's quiet hours end.
 func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item, overdue time.Duration) error {
+	if err := f.putAside(ctx, ch, it, overdue); err != nil {
+		return err
+	}
+
+	return f.postponed[it.Lane].setAlarm(ctx, it.UserID, nowOf(it.Entry).Add(time.Second), rand.Text()[:8])
+}
+
+// putAside stores an item until an alarm releases it. The time for which it is overdue already counts toward
+// delivery.LongestWait, so that a digest is given up before the keys of its window expire.
+func (f *Fallback) putAside(ctx context.Context, ch *channel, it delivery.Item, overdue time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
@@ -65,7 +76,7 @@ func (f *Fallback) postpone(ctx context.Context, ch *channel, it delivery.Item, 
 	if err != nil {
 		return redisx.Unavailable("postpone a fallback", err)
 	}
-	return f.postponed[it.Lane].setAlarm(ctx, it.UserID, now.Add(time.Second), rand.Text()[:8])
+	return nil
 }
 
 // nowOf returns Redis's time when an entry was claimed.
@@ -82,7 +93,7 @@ func (p *postponed) handleAlarm(ctx context.Context, e delayed.Entry) []delayed.
 		err = p.f.restoreTimers(ctx, e.UserID, nowOf(e))
 	}
 	if err == nil {
-		err = p.ring(ctx, e.UserID, nowOf(e))
+		err = p.ring(ctx, e)
 	}
 	if err != nil && e.Age < delivery.LongestWait {
 		p.f.warnDelayed(err)
@@ -91,8 +102,21 @@ func (p *postponed) handleAlarm(ctx context.Context, e delayed.Entry) []delayed.
 	return nil
 }
 
-func (p *postponed) ring(ctx context.Context, userID string, now time.Time) error {
-	end, err := p.f.quietUntil(ctx, userID)
+// ring releases the messages that need not wait any longer. If the app does not return the user's preferences when quiet
+// hours end, the messages are released all the same, because locked ones go out. The others are then put aside again.
+func (p *postponed) ring(ctx context.Context, alarm delayed.Entry) error {
+	userID := alarm.UserID
+	now := nowOf(alarm)
+
+	recipient := p.f.sources.FetchRecipient(ctx, userID)
+	if recipient.FetchError != nil && alarm.Text == appAlarm {
+		return p.keepAwaitingApp(ctx, userID, now, recipient.FetchError)
+	}
+	if recipient.FetchError == nil {
+		p.f.appOutage.end(userID)
+	}
+
+	end, err := p.f.quietUntil(ctx, userID, recipient)
 	if err != nil {
 		return err
 	}
@@ -117,21 +141,15 @@ func (p *postponed) ring(ctx context.Context, userID string, now time.Time) erro
 }
 
 // quietUntil returns when a user's stored and fetched quiet hours have both ended, zero if they have.
-func (f *Fallback) quietUntil(ctx context.Context, userID string) (end time.Time, _ error) {
-	if f.d.Preferences != nil {
-		fetched, _ := f.d.Preferences(ctx, userID)
-		end = fetched.QuietUntil(time.Now())
-	}
-
+func (f *Fallback) quietUntil(ctx context.Context, userID string, recipient *sendpolicy.Recipient) (time.Time, error) {
 	choice, _, err := f.preferences.ReadUser(ctx, userID, false)
 	if err != nil {
-		return end, err
-	}
-	if stored := choice.QuietUntil(choice.Now()); stored.After(end) {
-		end = stored
+		return time.Time{}, err
 	}
 
-	return end, nil
+	recipient.Choice = &choice
+
+	return recipient.QuietUntil(), nil
 }
 
 // release moves a user's items up to a score into their queues. It reports whether any are left, and whether that is

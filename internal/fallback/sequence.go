@@ -61,7 +61,7 @@ func (s *summary) gatherOldest(ctx context.Context) (bool, error) {
 func (s *summary) passToOrderedLane(ctx context.Context) error {
 	loners := slices.DeleteFunc(slices.Clone(s.items), func(v *sendpolicy.Verdict) bool { return !v.Alone })
 	ordered := slices.DeleteFunc(slices.Clone(loners), func(v *sendpolicy.Verdict) bool { return !v.Ordered })
-	isQuiet := func(v *sendpolicy.Verdict) bool { return v.Reason == delivery.QuietHours }
+	isQuiet := func(v *sendpolicy.Verdict) bool { return v.Postpones() }
 	ignoresQuiet := slices.ContainsFunc(ordered, isQuiet) && !sendpolicy.MustWait(ordered)
 
 	if len(ordered) == 0 || ignoresQuiet || s.paused {

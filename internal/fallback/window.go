@@ -179,6 +179,9 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		return 0, err
 	}
 	if !tooLate {
+		if err := s.leaveAwaitingApp(ctx); err != nil {
+			return 0, err
+		}
 		if err := s.splitByWorkspace(ctx); err != nil {
 			return 0, err
 		}

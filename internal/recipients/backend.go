@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Limit: Preferences that come from your app are ignored while it does not respond. After 17 timeouts in a row, the
-// publishes that are waiting use only cached preferences, and each new publish tries your app again. Store the
-// preferences in Herald if a mute must always hold.
+// Limit: The inbox ignores preferences that come from your app while it does not respond. After 17 timeouts in a row,
+// the publishes that are waiting use only cached preferences, and each new publish tries your app again. Store the
+// preferences in Herald if a mute must always hold in the inbox too.
 //
 // Limit: Fetching them slows a large publish. A publish runs 16 lookups at a time and a node 32, so 1,000 uncached
 // recipients take about 63 times your app's response time. A lookup queues for up to a minute, and publishes get
@@ -20,11 +20,14 @@ const (
 	// maxRequests is the number of requests that a node sends to the backend at the same time. As many
 	// again may continue after their timeout.
 	maxRequests = 32
+	// maxLateForMessages is how many requests for waiting messages may continue after their timeout. With the default
+	// timeout, a node cannot start that many within lateLimit.
+	maxLateForMessages = 1024
 	// downAfter is the number of timeouts in a row after which the backend counts as down. It is more
 	// than the first lookups of one publish, which may all be for users whose requests hang.
 	downAfter = 17
 	// lateLimit is how long a request may take whose result only the cache gets.
-	lateLimit = 3 * time.Second
+	lateLimit = 10 * time.Second
 	// maxBacklog is the expected wait for a slot from which on the Directory is Overloaded.
 	maxBacklog = 10 * time.Second
 )
@@ -38,6 +41,8 @@ type backend struct {
 	slots chan struct{} // one value per request that is within its timeout; never closed
 	late  chan struct{} // one value per request that continues after it; never closed
 
+	lateForMessages chan struct{} // late, for Directory.ForMessage
+
 	queued atomic.Int64 // lookups that wait for a slot
 	took   atomic.Int64 // by the latest request, ns; 0 if it timed out
 
@@ -47,7 +52,10 @@ type backend struct {
 }
 
 func newBackend() *backend {
-	return &backend{slots: make(chan struct{}, maxRequests), late: make(chan struct{}, maxRequests), down: make(chan struct{})}
+	return &backend{
+		slots: make(chan struct{}, maxRequests), late: make(chan struct{}, maxRequests), down: make(chan struct{}),
+		lateForMessages: make(chan struct{}, maxLateForMessages),
+	}
 }
 
 // enter waits for a slot, which leave frees.
@@ -91,8 +99,8 @@ func (d *Directory) Overloaded() bool {
 // get returns a user's preferences from the cache or the backend. The lookups of one publish share
 // down. Once one of them has found the backend down, the others use only the cache. The next publish
 // tries again, so none fails open after the backend has recovered.
-func (d *Directory) get(ctx context.Context, userID string, down *atomic.Bool) (p Preferences, err error) {
-	load := func(ctx context.Context) (Preferences, error) { return d.load(ctx, userID, down) }
+func (d *Directory) get(ctx context.Context, userID string, down *atomic.Bool, late chan struct{}) (p Preferences, err error) {
+	load := func(ctx context.Context) (Preferences, error) { return d.load(ctx, userID, down, late) }
 	if d.o.Cache != nil {
 		p, err = d.o.Cache.Get(ctx, userID, load)
 	} else {
@@ -105,7 +113,7 @@ func (d *Directory) get(ctx context.Context, userID string, down *atomic.Bool) (
 }
 
 // load sends one request. Options.Timeout starts when it is sent.
-func (d *Directory) load(ctx context.Context, userID string, down *atomic.Bool) (Preferences, error) {
+func (d *Directory) load(ctx context.Context, userID string, down *atomic.Bool, late chan struct{}) (Preferences, error) {
 	if down.Load() {
 		return Preferences{}, errDown
 	}
@@ -121,7 +129,7 @@ func (d *Directory) load(ctx context.Context, userID string, down *atomic.Bool) 
 		if d.backend.leave(true) {
 			down.Store(true)
 		}
-		if d.o.Cache == nil || !d.backend.linger(ctx) {
+		if d.o.Cache == nil || !linger(ctx, late) {
 			cancel()
 		}
 	})
@@ -138,14 +146,17 @@ func (d *Directory) load(ctx context.Context, userID string, down *atomic.Bool) 
 	if err != nil && ctx.Err() != nil {
 		err = errDown
 	}
+	if err == nil && time.Since(sent) > d.o.Timeout && d.o.Late != nil {
+		d.o.Late(userID)
+	}
 	return p, err
 }
 
 // linger reports whether a request may continue after its timeout, until ctx ends.
-func (b *backend) linger(ctx context.Context) bool {
+func linger(ctx context.Context, late chan struct{}) bool {
 	select {
-	case b.late <- struct{}{}:
-		context.AfterFunc(ctx, func() { <-b.late })
+	case late <- struct{}{}:
+		context.AfterFunc(ctx, func() { <-late })
 		return true
 	default:
 		return false

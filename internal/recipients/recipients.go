@@ -1,7 +1,7 @@
 // Package recipients applies the recipients' preferences to notifications: muted kinds are
 // skipped, and in quiet hours nothing is announced. There are two sources. A Store keeps
 // preferences in Redis, where the publish script obeys them. A Directory gets them from the
-// backend; if that fails or is too slow, a notification is delivered anyway: it fails open.
+// backend; if that fails or is too slow, a notification reaches the inbox anyway: it fails open.
 //
 // Go compiles a document into a rule (record.go) and resolves the catalogue for each draft, so the
 // script reads at most the first 512 bytes of a record, or the index of a larger one. For a user
@@ -54,6 +54,8 @@ type Options struct {
 	Most int
 	// Forgot is called after Forget has removed a user's preferences from the cache. Optional.
 	Forgot func(ctx context.Context, userID string)
+	// Late is called when the backend has returned a user's preferences after the timeout. It must not block. Optional.
+	Late func(userID string)
 	// Now is the clock for quiet hours. Default time.Now.
 	Now func() time.Time
 	// Log gets a warning when preferences are not available, at most one per second.
@@ -109,7 +111,13 @@ func (d *Directory) Stats() Stats {
 
 // Preferences returns those of a user, empty ones if the backend has none.
 func (d *Directory) Preferences(ctx context.Context, userID string) (Preferences, error) {
-	return d.get(ctx, userID, new(atomic.Bool))
+	return d.get(ctx, userID, new(atomic.Bool), d.backend.late)
+}
+
+// ForMessage is Preferences for a message that waits if it fails. The request then continues for the cache, even if many
+// others are late too.
+func (d *Directory) ForMessage(ctx context.Context, userID string) (Preferences, error) {
+	return d.get(ctx, userID, new(atomic.Bool), d.backend.lateForMessages)
 }
 
 // Forget removes a user's preferences from the cache. It fails with redisx.ErrUnavailable.
@@ -159,7 +167,7 @@ func (d *Directory) Apply(ctx context.Context, drafts []notify.Draft) (failedOpe
 	var down atomic.Bool
 	work := func() {
 		for user := range users {
-			p, err := d.get(ctx, user, &down)
+			p, err := d.get(ctx, user, &down, d.backend.late)
 			if ctx.Err() != nil {
 				return
 			}
@@ -202,7 +210,7 @@ func (d *Directory) mark(draft *notify.Draft, p Preferences, err error) (failedO
 
 func (d *Directory) warn(err error) {
 	if d.warnings.Allow() {
-		d.o.Log.Warn("preferences not available, delivering anyway", "error", err, "total", d.failedOpen.Load())
+		d.o.Log.Warn("preferences not available, so the inbox ignores them, and emails and push notifications wait", "error", err, "total", d.failedOpen.Load())
 	}
 }
 

@@ -241,7 +241,7 @@ func itemReceipts(items []notify.BatchItem, receipts []publishing.Receipt) []rec
 	return list
 }
 
-const failedOpenWarning = "preferences were not available from HERALD_RECIPIENTS_URL, so results with failedOpen ignore mutes and quiet hours"
+const failedOpenWarning = "preferences were not available from HERALD_RECIPIENTS_URL, so results with failedOpen ignore mutes and quiet hours in the inbox"
 
 // receiptWarnings returns the warnings of some receipts, each once.
 func receiptWarnings(receipts []publishing.Receipt) (list []string) {

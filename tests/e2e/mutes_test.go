@@ -81,7 +81,7 @@ func TestFailingOpenIsReported(t *testing.T) {
 	}
 	app.says("/users/due", func(w http.ResponseWriter) { w.WriteHeader(500) })
 	g.PublishBody(`{"userId":"due","message":1,"delay":1}`)
-	eventually(t, "explain to name it for a scheduled one", func() bool { return strings.Contains(g.Admin("/explain.json?user=due").Body, "not applied") })
+	eventually(t, "explain to name it for a scheduled one", func() bool { return strings.Contains(g.Admin("/explain.json?user=due").Body, "did not apply") })
 
 	app.wants("broken", `{}`) // a replay says what happened then
 	for i, r := range requests {

@@ -85,6 +85,7 @@ func TestAFailedFetchDoesNotMoveADigest(t *testing.T) {
 			d.expectForecast(id, sunday.Add(wait), "09:00")
 			d.expectEmails(0)
 
+			down.Store(false)
 			d.pass(15 * time.Minute)
 			d.expectText(d.expectEmails(1)[0], "A like", "Another like")
 		})

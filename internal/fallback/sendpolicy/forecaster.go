@@ -286,6 +286,7 @@ func (p *forecaster) advance(m *PendingMessage, c *Candidate) *Candidate {
 		}
 		if it.Recipient != nil {
 			it.applyPreferences(it.Recipient)
+			it.AwaitsApp = false // nobody can foresee when the app will respond
 		}
 	}
 

@@ -112,6 +112,7 @@ func (c *Candidate) messageVerdict(due []*Item) *Verdict {
 	}
 
 	v.Paused = v.obeysPause(due...)
+	v.AwaitsApp = v.Urgency != notify.UrgencyHigh && !slices.ContainsFunc(due, func(it *Item) bool { return !it.AwaitsApp })
 	v.Decision = v.decide()
 
 	// The user may have chosen daily or weekly email for some of the events. The message follows the due event with the

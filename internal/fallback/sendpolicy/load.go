@@ -274,8 +274,8 @@ func (s *FactLoader) loadRecipient(ctx context.Context, items []*Item) error {
 
 	kinds := s.Preferences.Catalogue()
 	for _, it := range items {
-		it.applyPreferences(recipient)
 		it.locked = kinds.Locks(it.Kind, it.Channel.Name) || kinds.Locks(it.Kind, recipients.Inbox)
+		it.applyPreferences(recipient)
 		it.ends = recipients.EndOf(it.ID, it.Receipt.TTL, recipient.Retention, now)
 		it.NoReceiver = s.NoReceiver != nil && s.NoReceiver(ctx, it.Channel.Name)
 	}
@@ -308,7 +308,7 @@ func (s *FactLoader) loadWorkspaces(ctx context.Context, candidates []*Candidate
 			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.schedulePeriod() > 0 || c.Channel.QuietDigest)
 			mayBeHeld := c.Channel.Scheduled && it.Recipient != nil && (it.Recipient.Choice.HasPause() || c.State.Pause != digests.NoPause)
 
-			return it.Recipient != nil && (collected || mayBeHeld || c.mayFlood(len(candidates)-1))
+			return it.Recipient != nil && (collected || mayBeHeld || it.AwaitsApp || c.mayFlood(len(candidates)-1))
 		}
 
 		i := slices.IndexFunc(c.items, mayJoin)

@@ -32,7 +32,7 @@ func (c *Candidate) keepInOrder(v *Verdict) {
 	case v.Flooded:
 		v.Lane.Workspace = ""
 		v.Lane.Resource = digests.InOrder.Resource
-	case v.Reason == delivery.QuietHours, v.Action == delivery.Send && mayBeOvertaken:
+	case v.Postpones(), v.Action == delivery.Send && mayBeOvertaken:
 		v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 		v.Lane = digests.InOrder
 	}

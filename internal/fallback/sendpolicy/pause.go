@@ -49,7 +49,7 @@ func (s *FactLoader) SummaryLimits() SummaryLimits {
 // that the email is being sent for. If one of them would be gone before that window closes, v gets a separate window
 // that closes early enough.
 func (c *Candidate) applyPause(v *Verdict, due ...*Item) {
-	goesOut := v.Action == delivery.Send || v.Reason == delivery.QuietHours
+	goesOut := v.Action == delivery.Send || v.Postpones()
 	if !c.Channel.Scheduled || !goesOut || v.Recipient == nil || v.ignoresPause(due) || c.State.Summary {
 		return
 	}

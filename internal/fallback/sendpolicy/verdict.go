@@ -96,6 +96,9 @@ func (v *Verdict) Items() []*Item {
 	return items
 }
 
+// DigestWorkspace returns the workspace whose digest windows the message would join, or "" for the shared ones.
+func (v *Verdict) DigestWorkspace() string { return v.workspace }
+
 // Source returns the workspace and kind under which the message is queued. A group uses the kind of its first due
 // event, even if the message leads with a newer event.
 func (v *Verdict) Source() delivery.Source {

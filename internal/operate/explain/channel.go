@@ -221,6 +221,7 @@ func (t *trail) noted(name string, note history.Event, now channelFacts) Step {
 type channelFacts struct {
 	unserved    bool
 	noReceiver  bool
+	appIsDown   bool   // it does not return the user's preferences
 	hasReceiver bool   // the channel has said so
 	pause       string // why it is paused
 	trouble     delivery.Trouble
@@ -264,6 +265,7 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 		c.pause = cmp.Or(c.pause, c.trouble.Words)
 	}
 	c.quietUntil = recipient.QuietUntil()
+	c.appIsDown = e.Preferences != nil && recipient.Fetched == nil
 	f.channels[name] = c
 	return c
 }

@@ -144,6 +144,13 @@ func (t *trail) withForecast(channel string, s Step, fc sendpolicy.Forecast, c c
 		s = waitingStep(channel, fc, c)
 	}
 
+	awaitedApp := s.Reason == delivery.Queued && t.notes[channel].Detail == delivery.NoPreferences
+	if awaitedApp && c.appIsDown {
+		s = step(Pending, time.Time{}, delivery.NoPreferences, "It waits, because your app does not return %s. Herald keeps asking.", appPreferences)
+	} else if awaitedApp {
+		s.Detail += " Before that, it had to wait until your app returned " + appPreferences + "."
+	}
+
 	if c.pause != "" && s.Reason == delivery.Queued {
 		s.Reason = "paused"
 		s.Detail += " The channel is paused: " + strings.TrimSuffix(c.pause, ".") + "."

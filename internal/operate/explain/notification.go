@@ -152,7 +152,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		a = a.withObstacles()
 	}
 	if slices.ContainsFunc(f.events(), func(e history.Event) bool { return e.What == history.FailedOpen && e.ID == id }) {
-		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so mutes and quiet hours were not applied (failed_open).")
+		a = a.noting("The user's preferences were not available from HERALD_RECIPIENTS_URL, so the inbox did not apply its mutes and quiet hours (failed_open).")
 	}
 	if (a.Cause == Trimmed || a.Cause == TooOld) && len(*a.Channels) == 0 && !a.fallbackForgotten {
 		if a.Broadcast == "" {

@@ -38,6 +38,7 @@ var (
 
 	offForAllKinds = phrase("The user's preferences now have it off for all kinds, as after the user has unsubscribed.",
 		"It is now off for all notifications.")
+	appPreferences    = phrase("the user's preferences (HERALD_RECIPIENTS_URL)", "the user’s preferences")
 	addressSuppressed = phrase("address is suppressed for 30 days", "address is blocked for 30 days")
 	endsSuppression   = phrase("ends the suppression.", "unblocks the address.")
 	passesSuppression = phrase("the suppression no longer stops it.", "the block no longer stops it.")

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"time"
+
+	"herald/internal/delivery"
 	"herald/internal/fallback"
 	"herald/internal/notify/via"
 	"herald/internal/server/api/module"
@@ -34,6 +37,21 @@ func Fallback(f *fallback.Fallback) module.Module {
 				} else {
 					fields[channel] = health
 				}
+			}
+
+			if trouble := f.AppTrouble(); trouble.Paused {
+				fields["preferences"] = channelHealth(delivery.Report{Trouble: trouble})
+			}
+		},
+		Incident: func() *module.Incident {
+			trouble := f.AppTrouble()
+			if !trouble.Paused {
+				return nil
+			}
+
+			return &module.Incident{
+				Title: "Your app does not return preferences", At: time.UnixMilli(trouble.At), Ongoing: true,
+				Detail: "Some " + public(trouble.Words) + ". They go out when your app responds.",
 			}
 		},
 		Metrics: func(m module.Metrics) {
