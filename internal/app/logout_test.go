@@ -163,6 +163,42 @@ func TestSubscriptionThatRacesWithALogoutIsRemoved_Race(t *testing.T) {
 	}
 }
 
+func TestAnUnreadableLogoutMarkRemovesNoSubscription(t *testing.T) {
+	t.Parallel()
+	settings, bodies := receivers(t)
+
+	for path, body := range bodies {
+		redis := miniredis.RunT(t)
+		g := apptest.Start(t, append(settings, "REDIS_URL=redis://"+redis.Addr())...)
+
+		// The request has passed its guard. Another user's logout then makes the node look up marks.
+		var intercepted atomic.Bool
+		var failedLookups atomic.Int32
+		redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) bool {
+			if !strings.Contains(strings.Join(args, " "), "auth0") {
+				return false
+			}
+
+			if intercepted.CompareAndSwap(false, true) {
+				g.Backend("POST", "/users/bo/logout", "")
+			}
+
+			isLookup := command == "GET" && strings.HasSuffix(args[0], ":logout1")
+			if isLookup {
+				failedLookups.Add(1)
+				peer.WriteError("ERR unreadable")
+			}
+
+			return isLookup
+		})
+
+		if answer := g.Do("POST", path, body, freshBearer("")); answer.Status >= 300 || failedLookups.Load() == 0 {
+			t.Errorf("%s: %d %s after %d failed lookups", path, answer.Status, answer.Body, failedLookups.Load())
+		}
+		expectAnswer(t, g.Backend("GET", loggedOutPath+path, ""), 200, `"id"`)
+	}
+}
+
 func TestTokensCostNoLookupUntilTheLogoutIsUsed(t *testing.T) {
 	t.Parallel()
 	redis := miniredis.RunT(t)

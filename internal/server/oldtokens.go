@@ -26,7 +26,16 @@ func (s *Server) checkLogout(p auth.Principal) error {
 }
 
 // CheckLogout implements api.LogoutChecker.
-func (r fiberRequest) CheckLogout() error { return r.s.checkLogout(r.Principal()) }
+func (r fiberRequest) CheckLogout() error {
+	p := r.Principal()
+
+	err := r.s.checkLogout(p)
+	if err != nil && !errors.Is(err, auth.ErrCredentials) {
+		return p.CheckLogout(r.s.Logouts.Recent(p.UserID))
+	}
+
+	return err
+}
 
 // rejectToken returns the response to a token for which checkLogout has returned err. A token from before a logout
 // counts toward the address's limit, as an expired one does. If the request is for a stream, the user's timeline says why

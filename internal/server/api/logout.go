@@ -34,6 +34,7 @@ func Logout(logOut func(ctx context.Context, userID string) (LogoutResult, error
 
 // LogoutChecker is implemented by requests on the public listener.
 type LogoutChecker interface {
-	// CheckLogout fails with auth.ErrCredentials if the request's token is from before its user's last logout.
+	// CheckLogout fails with auth.ErrCredentials if the request's token is from before its user's last logout. If Redis
+	// cannot tell, only the logouts that this node has heard of count.
 	CheckLogout() error
 }

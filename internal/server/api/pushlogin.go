@@ -59,8 +59,8 @@ func (a pushAPI) login(r module.Request) push.Login {
 }
 
 // confirmLogin ends the subscriptions of a session that was revoked while it subscribed. If the user of a token was
-// logged out meanwhile, it calls remove, which removes the request's own subscription. It also does so if Redis cannot
-// tell, because a client with an old token would otherwise keep its subscription by not retrying.
+// logged out meanwhile, it calls remove, which removes the request's own subscription. A logout that this node has not
+// heard of yet needs no check, because it removes the user's subscriptions only after every node has confirmed it.
 func (a pushAPI) confirmLogin(r module.Request, remove func() error) error {
 	ctx, v := r.Context(), r.Principal()
 	if checker, ok := r.(LogoutChecker); ok && v.Method == auth.MethodJWT {
