@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -22,7 +23,7 @@ func examineBodies(cfg *app.Config, rdb redisx.Commands, report redisinfo.Report
 	for _, server := range report.Primaries() {
 		info := server.Info
 		used += info.UsedMemory
-		limit += info.MaxMemory
+		limit += cmp.Or(info.MaxMemory, info.SystemMemory)
 		isFilling = isFilling || info.HidesLimit || (info.MaxMemory > 0 && info.UsedMemory*100 > info.MaxMemory*fullPercent)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*cfg.DoctorTimeout())
@@ -49,7 +50,7 @@ func examineBodies(cfg *app.Config, rdb redisx.Commands, report redisinfo.Report
 }
 
 // examineAttachments reports how much of their limit the large attachments use, if there are any. limit is 0 if Redis
-// reports no maxmemory.
+// reports neither a maxmemory nor its machine's memory.
 func examineAttachments(ctx context.Context, store *emailcontent.Store, limit int64) []redisinfo.Finding {
 	stored, _ := store.StoredFileBytes(ctx) // doctor's other checks report a Redis failure
 	if stored == 0 {
@@ -61,7 +62,7 @@ func examineAttachments(ctx context.Context, store *emailcontent.Store, limit in
 	switch {
 	case limit == 0:
 		f.Level = redisinfo.Warn
-		f.Text += ", and have no limit, because Redis reports no maxmemory"
+		f.Text += ", and have no limit, because Redis does not report how much memory it has"
 		f.Advice = "set maxmemory, of which they may then use a tenth"
 	case stored >= limit:
 		f.Level = redisinfo.Warn

@@ -1,6 +1,7 @@
 package bodies
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -63,7 +64,7 @@ func (s *Sweeper) FileLimit(ctx context.Context) (limit int64) {
 			return s.fileLimit.Load()
 		}
 
-		limit += m.Limit / 100 * janitor.FilesPercent
+		limit += cmp.Or(m.Limit, m.System) / 100 * janitor.FilesPercent
 	}
 	s.fileLimit.Store(limit)
 

@@ -18,6 +18,7 @@ type Memory struct {
 	Used   int64 // the memory that counts against the limit
 	Data   int64 // Used without clients' buffers
 	Limit  int64
+	System int64 // the memory of the server's machine
 	Evicts bool // at the limit, the server evicts keys instead of rejecting writes
 }
 
@@ -57,13 +58,14 @@ func (j *Janitor) memoryOf(ctx context.Context, primary redisx.Commands) Memory 
 
 	used, _ := strconv.ParseInt(info.Item("Memory", "used_memory"), 10, 64)
 	limit, _ := strconv.ParseInt(info.Item("Memory", "maxmemory"), 10, 64)
+	system, _ := strconv.ParseInt(info.Item("Memory", "total_system_memory"), 10, 64)
 	policy := info.Item("Memory", "maxmemory_policy")
 
 	// These buffers grow while the disk or a replica is slow, and do not count against the limit.
 	buffers, _ := strconv.ParseInt(info.Item("Memory", "mem_not_counted_for_evict"), 10, 64)
 	clients, _ := strconv.ParseInt(info.Item("Memory", "mem_clients_normal"), 10, 64)
 
-	return Memory{Used: used - buffers, Data: used - buffers - clients, Limit: limit, Evicts: policy != "" && policy != "noeviction"}
+	return Memory{Used: used - buffers, Data: used - buffers - clients, Limit: limit, System: system, Evicts: policy != "" && policy != "noeviction"}
 }
 
 const (

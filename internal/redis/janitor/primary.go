@@ -88,6 +88,7 @@ const (
 	// oldest notifications are deleted.
 	TrimPercent = 85
 	// FilesPercent is the percentage of maxmemory that large email attachments may use, in addition to TrimPercent.
+	// Without a maxmemory, it applies to the memory of Redis's machine.
 	FilesPercent = 10
 	// MinKept is the age below which a notification is never deleted to make room.
 	MinKept = 7 * 24 * time.Hour
