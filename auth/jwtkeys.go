@@ -130,7 +130,7 @@ func (k *JWTKeys) add(key jwtKey) {
 // public key or a certificate, from a file or in place of the secret. The block may be indented, or
 // have \n for line breaks. Only the key of a certificate counts, not its dates and issuer.
 //
-// readFile is os.ReadFile. Errors name the key id or the position and repeat nothing that may be
+// readFile is like os.ReadFile. Errors name the key id or the position and repeat nothing that may be
 // a secret.
 func ParseJWTKeys(entries []string, readFile func(name string) ([]byte, error)) (*JWTKeys, error) {
 	k := &JWTKeys{}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"sync"
 	"time"
 
 	"herald/internal/app/config"
+	"herald/internal/base/input"
 	"herald/internal/channel/custom"
 	"herald/internal/delivery/display"
 	"herald/internal/notify/via"
@@ -32,13 +32,7 @@ func (s *channelSettings) Checks(*Config) []config.Check {
 // declare reads the channels file at startup, and registers the channels' names. The file may be a pipe, but then it
 // cannot be reloaded later.
 func (s *channelSettings) declare(path string) (err error) {
-	read := os.ReadFile
-	if config.Readable(path) {
-		// ReadAgain applies the same size limit as a later reload.
-		read = config.ReadAgain
-	}
-
-	s.declared, err = readChannels(read, path)
+	s.declared, err = readChannels(input.ReadFile, path)
 	for _, d := range s.declared {
 		via.Declare(d.Name)
 	}

@@ -138,7 +138,7 @@ func parseBaseURL(text string) (*url.URL, error) {
 }
 
 func (s *emailSettings) loadTrusted(path string) error {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadFile(path)
 	if err == nil {
 		text, err = input.PEM(text)
 	}

@@ -3,10 +3,10 @@ package app
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"herald/internal/app/config"
+	"herald/internal/base/input"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
 	"herald/internal/notify"
@@ -175,11 +175,7 @@ func (g *Gateway) warnOfUnlistedChannels(p *publishing.Publisher) {
 
 // loadKinds reads the catalogue for the start. Only now may the file be a pipe.
 func (s *recipientSettings) loadKinds(path string) (err error) {
-	read := os.ReadFile
-	if config.Readable(path) {
-		read = config.ReadAgain // it limits the size, as a reload will
-	}
-	s.kinds, err = readKinds(read, path)
+	s.kinds, err = readKinds(input.ReadFile, path)
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -26,7 +25,7 @@ type tlsSettings struct {
 // Checks implements Checker.
 func (*tlsSettings) Checks(c *Config) []config.Check {
 	return []config.Check{
-		config.That("HERALD_TLS_CERT", func() (err error) { c.certificate, err = c.loadCertificate(os.ReadFile); return }),
+		config.That("HERALD_TLS_CERT", func() (err error) { c.certificate, err = c.loadCertificate(input.ReadFile); return }),
 	}
 }
 

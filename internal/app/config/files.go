@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"reflect"
 	"strings"
@@ -35,9 +34,6 @@ type settingFile struct {
 	flag *kong.Flag // of the setting itself
 	path string     // "" if it is not given
 }
-
-// maxSettingFile is the maximum size of such a file, in bytes.
-const maxSettingFile = 1 << 20
 
 // addFileFlags gives each setting with the tag secret a second flag and variable:
 // --api-keys-file and HERALD_API_KEYS_FILE for --api-keys and HERALD_API_KEYS. The tag file does
@@ -86,7 +82,7 @@ func (s *Settings) readFiles() (warnings []string, err error) {
 		if text := file.flag.Target; text.Len() > 0 && text.String() != file.flag.Default {
 			return nil, fmt.Errorf("%s and %s are both set: remove one", setting, name)
 		}
-		b, public, err := readSmall(file.path)
+		b, err := input.ReadFile(file.path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -94,7 +90,8 @@ func (s *Settings) readFiles() (warnings []string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		if public && file.flag.Tag.Has("secret") {
+		info, err := os.Stat(file.path)
+		if err == nil && system.WorldReadable(info) && file.flag.Tag.Has("secret") {
 			warnings = append(warnings, fmt.Sprintf("%s: everyone on this machine may read %s: chmod o-r it", name, file.path))
 		}
 		if file.flag.Target.Kind() == reflect.String {
@@ -105,31 +102,6 @@ func (s *Settings) readFiles() (warnings []string, err error) {
 		s.fromFile[setting] = true
 	}
 	return warnings, nil
-}
-
-// readSmall returns the content of a file of at most maxSettingFile bytes, and whether everyone may
-// read it. A pipe is a file too.
-func readSmall(path string) (content []byte, public bool, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, false, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, false, err
-	}
-	if info.IsDir() {
-		return nil, false, fmt.Errorf("%s is a directory: name a file in it", path)
-	}
-	b, err := io.ReadAll(io.LimitReader(f, maxSettingFile+1))
-	switch {
-	case err != nil:
-		return nil, false, err
-	case len(b) > maxSettingFile:
-		return nil, false, fmt.Errorf("%s is larger than %d MiB", path, maxSettingFile>>20)
-	}
-	return b, system.WorldReadable(info), nil
 }
 
 // lines returns the lines of the file without their ends. Empty lines do not count. There are no
@@ -163,7 +135,7 @@ func (s *Settings) Reread(setting string) ([]string, error) {
 		if f.path == "" || f.flag.Envs[0] != setting || isPipe(f.path) {
 			continue
 		}
-		b, _, err := readSmall(f.path)
+		b, err := input.ReadFile(f.path)
 		if err != nil {
 			return nil, err
 		}

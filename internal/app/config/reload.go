@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"herald/internal/base/input"
 	"herald/internal/server/api/module"
 )
 
@@ -150,8 +151,7 @@ func ReadAgain(path string) ([]byte, error) {
 		}
 		return nil, errors.New(path + " is not a regular file")
 	}
-	b, _, err := readSmall(path)
-	return b, err
+	return input.ReadFile(path)
 }
 
 // Readable reports whether a file can be read more than once.

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -8,11 +9,12 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"herald/internal/base/input"
 )
 
 // destination says where and how spans are sent.
@@ -108,7 +110,7 @@ func (v variables) endpoint() (endpoint url.URL) {
 
 func (v variables) certificates(c *tls.Config) {
 	v.each("CERTIFICATE", func(_, file string) error {
-		text, err := os.ReadFile(file)
+		text, err := input.ReadFile(file)
 		if err != nil {
 			return err
 		}
@@ -120,13 +122,24 @@ func (v variables) certificates(c *tls.Config) {
 		return nil
 	})
 	v.each("CLIENT_CERTIFICATE", func(prefix, file string) error {
-		pair, err := tls.LoadX509KeyPair(file, v.get(prefix+"CLIENT_KEY"))
+		pair, err := readKeyPair(file, v.get(prefix+"CLIENT_KEY"))
 		if err != nil {
 			return fmt.Errorf("with %sCLIENT_KEY: %w", prefix, err)
 		}
 		c.Certificates = []tls.Certificate{pair}
 		return nil
 	})
+}
+
+// readKeyPair is tls.LoadX509KeyPair with a limit on the files' size.
+func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := input.ReadFile(certFile)
+	key, keyErr := input.ReadFile(keyFile)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+
+	return tls.X509KeyPair(cert, key)
 }
 
 // httpToken matches the name of a header (RFC 9110, section 5.6.2).
