@@ -69,6 +69,7 @@ await awaitReady(`http://${mailbox}/readyz`);
 
 run(program, ['serve', '--listen', gateway, '--admin-listen', 'off', '--demo', 'off'], {
   REDIS_URL: '', // the embedded Redis, which forgets everything when the example ends
+  HERALD_STRICT: 'off', // permits that Redis, although the app's URL below looks public
   HERALD_API_KEYS: `bookings:${env.GATEWAY_KEY}:publish`,
   HERALD_KINDS_FILE: 'kinds.json',
   HERALD_CHANNELS_FILE: channelsFile,

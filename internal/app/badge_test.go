@@ -319,7 +319,7 @@ func TestAUserWithoutAnIPhoneCostsNoFurtherCommand(t *testing.T) {
 	g.Stop()
 
 	// Otherwise the next start would visit every user, to extend the logs.
-	redis.Client().Set(t.Context(), "herald:retention", (7 * 24 * time.Hour).Milliseconds(), 0)
+	redis.Client().Set(t.Context(), "herald:retention", (30 * 24 * time.Hour).Milliseconds(), 0)
 
 	// The slow log has every command, also those of scripts. A node without apps makes no checks.
 	g, rdb := apptest.Start(t, "REDIS_URL="+redis.URL()), redis.Client()

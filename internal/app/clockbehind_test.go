@@ -242,7 +242,7 @@ func TestALoweredRetentionShortensTheKeysOfAUserAtHerNextNotification(t *testing
 
 	for _, key := range keys {
 		left := rdb.TTL(t.Context(), key).Val()
-		if left < 7*keyschema.Day || left > 8*keyschema.Day {
+		if left < 30*keyschema.Day || left > 31*keyschema.Day {
 			t.Errorf("%s lives for %v", key, left)
 		}
 	}

@@ -36,7 +36,7 @@ func TestSettingsThatConflictCauseAWarning(t *testing.T) {
 		mail + "HERALD_PUBLIC_URL=https://example.com HERALD_EMAIL_APP_URL=http://127.0.0.1:8000": "HERALD_EMAIL_APP_URL is local",
 		"HERALD_SESSION_TTL=2000h":                                                                "HERALD_SESSION_MAX_AGE",
 		"HERALD_SESSION_MAX_AGE=1h":                                                               "",
-		"HERALD_IDEMPOTENCY_TTL=700h":                                                             "HERALD_LOG_RETENTION",
+		"HERALD_IDEMPOTENCY_TTL=700h HERALD_LOG_RETENTION=7d":                                     "HERALD_LOG_RETENTION",
 		"HERALD_LISTEN=unix:/run/h HERALD_PROXY_PROTOCOL=on HERALD_TRUSTED_PROXIES=127.0.0.1":     "lacks unix",
 		"HERALD_LISTEN=unix:/run/h HERALD_PROXY_PROTOCOL=on HERALD_TRUSTED_PROXIES=unix":          "",
 	} {

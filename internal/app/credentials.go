@@ -1,14 +1,15 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"herald/auth"
 	"herald/internal/app/config"
+	"herald/internal/base/input"
 	"herald/internal/base/random"
 	"herald/internal/server/api/module"
 	"herald/internal/stream"
@@ -34,7 +35,7 @@ func (*keySettings) Checks(c *Config) []config.Check {
 	}
 	return []config.Check{
 		config.That("HERALD_API_KEYS", func() (err error) { c.apiKeys, err = auth.ParseAPIKeys(c.APIKeys); return }),
-		config.That("HERALD_JWT_KEYS", func() (err error) { c.jwtKeys, err = auth.ParseJWTKeys(c.JWTKeys, os.ReadFile); return }),
+		config.That("HERALD_JWT_KEYS", func() (err error) { c.jwtKeys, err = auth.ParseJWTKeys(c.JWTKeys, input.ReadFile); return }),
 	}
 }
 
@@ -44,7 +45,7 @@ func (c *Config) CheckServing() error {
 		return errors.New(noAudience + "; " + noAudienceAdvice)
 	}
 
-	return c.RequireKeys()
+	return cmp.Or(c.RequireKeys(), c.refuseEmbedded())
 }
 
 // RequireKeys fails if nothing can authenticate. The doctor works without keys.

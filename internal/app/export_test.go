@@ -11,6 +11,9 @@ import (
 
 // The tests of modules are in package app_test, because apptest imports this package.
 
+// PublicSetting returns the setting which shows that the gateway is public.
+func (c *Config) PublicSetting() string { return c.public }
+
 // Signal wakes the modules of all nodes.
 func (g *Gateway) Signal() { g.members.Signal() }
 

@@ -137,7 +137,7 @@ func TestOneCallRecallsAWorkspace(t *testing.T) {
 
 func TestAPublishWarnsOfWhatCannotWork(t *testing.T) {
 	t.Parallel()
-	b := itemsBackend{t, apptest.Start(t, "HERALD_FALLBACK=slow=7d:read:webpush")}
+	b := itemsBackend{t, apptest.Start(t, "HERALD_LOG_RETENTION=7d", "HERALD_FALLBACK=slow=7d:read:webpush")}
 	keys := 0
 	for fields, warning := range map[string]string{
 		`"message":1,"ttl":"90d"`:                                         "ttl is longer than HERALD_LOG_RETENTION, so the notification ends after 7d",

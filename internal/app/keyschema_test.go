@@ -258,7 +258,7 @@ func TestARaisedRetentionBringsNothingBackWithoutItsMarks(t *testing.T) {
 	t.Parallel()
 	server, clock := redistest.StartWithClock(t)
 	rdb := server.Client()
-	g := apptest.Start(t, "REDIS_URL="+server.URL())
+	g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_LOG_RETENTION=7d")
 
 	publishID(t, g, `{"userId":"ana","message":"ended"}`)
 	succeed(t, g, "POST", "/users/ana/inbox/state", `{"read":true,"ids":[`+publishID(t, g, `{"userId":"ana","message":"ended"}`)+`]}`)

@@ -12,7 +12,8 @@ import (
 )
 
 // publicSetting returns the name of the first setting which shows that the gateway serves more than a
-// developer on this machine, or "". It runs before the checks, whose defaults depend on the result.
+// developer on this machine, or "". It runs before the checks, whose defaults depend on the result. The check of
+// REDIS_URL adds that setting, if it names another machine.
 //
 // Keys and identity providers do not count, because development needs them too. The PROXY protocol needs
 // trusted proxies.
@@ -57,6 +58,12 @@ func reachable(addresses string) bool {
 	})
 }
 
+// remoteAddress reports whether an address of Redis is on another machine. The path of a Unix socket is not.
+func remoteAddress(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	return err == nil && !strings.HasPrefix(address, "/") && !listen.IsLocal(host)
+}
+
 // remoteURL reports whether a URL is set and does not name this machine.
 func remoteURL(text string) bool {
 	text = strings.TrimSpace(text)
@@ -76,11 +83,15 @@ func (c *Config) EmbeddedFinding() redisinfo.Finding {
 	if c.public == "" {
 		return redisinfo.Embedded
 	}
-	return redisinfo.Finding{
+	f := redisinfo.Finding{
 		Name: redisinfo.Embedded.Name, Level: redisinfo.Warn,
 		Text:   "nothing is stored: " + c.public + " suggests a public gateway, but it uses the embedded Redis, which loses all data on exit",
 		Advice: "set REDIS_URL=redis://host:port, or HERALD_DATA to a directory",
 	}
+	if c.refuseEmbedded() != nil {
+		f.Advice += ": until then the gateway does not start"
+	}
+	return f
 }
 
 // logIfPublic tells the operator of a public gateway what follows from a missing REDIS_URL.

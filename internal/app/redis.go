@@ -1,13 +1,12 @@
 package app
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
-	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	"herald/internal/app/config"
 	"herald/internal/app/machine"
+	"herald/internal/base/input"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api"
@@ -39,7 +39,7 @@ type redisSettings struct {
 	KeyPrefix    string        `placeholder:"TEXT" help:"Adds a prefix, such as \"herald:\", to all of Herald's Redis keys and channels, so that Herald can share a Redis with other programs or deployments."`
 	WaitReplicas int           `placeholder:"N" default:"0" help:"Sets how many Redis replicas must confirm a new notification, a session, an update or a deletion before the gateway responds. Use it so that a failover does not lose what the gateway has accepted. By default, the gateway does not wait."`
 	WaitTimeout  time.Duration `default:"250ms" help:"Sets how long the gateway waits for the replicas of HERALD_WAIT_REPLICAS. If they have not confirmed by then, the request gets a 503 response."`
-	Strict       bool          `default:"off" placeholder:"on|off" help:"Makes the gateway refuse to start if Redis has a \"maxmemory-policy\" that evicts data. Without this setting, the gateway only logs a warning."`
+	Strict       bool          `placeholder:"on|off" help:"Decides whether the gateway refuses to start on a Redis that will lose data. By default, a public gateway refuses the embedded Redis, a Redis that evicts data at its \"maxmemory\", and one with neither an append-only file nor a replica. Once a Redis has passed this check, later starts only log a warning. With \"off\", the gateway starts on any Redis. With \"on\", it also refuses a \"maxmemory-policy\" that evicts data at every start, even if the gateway is not public."`
 
 	redis redisx.Topology // zero if embedded, and with HERALD_DATA until ReachData
 }
@@ -69,6 +69,9 @@ func parseRedis(c *Config) (err error) {
 		return nil
 	}
 	c.redis, err = c.topology()
+	if c.public == "" && slices.ContainsFunc(c.redis.Addrs, remoteAddress) {
+		c.public = "REDIS_URL"
+	}
 	return err
 }
 
@@ -110,12 +113,7 @@ func (s *redisSettings) Module(g *Gateway) (module.Module, error) {
 	if g.dataLock != nil {
 		g.add(api.DataFiles(g.commands, g.keys, g.budget))
 	}
-	if s.Strict {
-		if err := g.refuseEviction(); err != nil {
-			return module.Module{}, fmt.Errorf("HERALD_STRICT: %w", err)
-		}
-	}
-	return module.Module{Reloads: g.cfg.credentialReloads()}, nil
+	return module.Module{Reloads: g.cfg.credentialReloads()}, g.checkDurability()
 }
 
 // connect returns a client of a Redis, which is closed with the gateway.
@@ -126,22 +124,6 @@ func (g *Gateway) connect(t redisx.Topology) (*redisx.Connector, redis.Universal
 	return c, client
 }
 
-// refuseEviction fails if Redis evicts stored data. If Redis is unreachable, the gateway
-// starts anyway, and the sampler reports the policy later. Other findings never stop the start: a
-// Redis without persistence may be intended.
-func (g *Gateway) refuseEviction() error {
-	r, err := redisinfo.Take(context.Background(), g.commands, redisinfo.TakeOptions{Budget: g.budget})
-	if err != nil {
-		return nil
-	}
-	for _, f := range redisinfo.Examine(r, redisinfo.Circumstances{}) {
-		if f.Name == redisinfo.CheckPolicy && f.Level == redisinfo.Fail {
-			return fmt.Errorf("%s; %s", f.Text, f.Advice)
-		}
-	}
-	return nil
-}
-
 // sampler watches Redis for the dashboard, the metrics and /health.
 func sampler(g *Gateway) module.Module {
 	var advise func(*redisinfo.Report, []redisinfo.Finding) []redisinfo.Finding
@@ -150,7 +132,7 @@ func sampler(g *Gateway) module.Module {
 	}
 	g.sampler = redisinfo.NewSampler(g.commands, redisinfo.Options{
 		Budget: g.budget, Subscriber: g.subscriber(), WaitReplicas: g.cfg.WaitReplicas, Embedded: g.cfg.embedded,
-		Caches: g.lookups, Log: g.log, Advise: advise, SettingsFile: g.cfg.RedisSettingsFile(), ForeignSessions: g.cfg.sharesRedisWithSessions(),
+		Caches: g.lookups, Log: g.log, Sampled: g.notePassed, Advise: advise, SettingsFile: g.cfg.RedisSettingsFile(), ForeignSessions: g.cfg.sharesRedisWithSessions(),
 	})
 	return api.Redis(g.sampler, g.broker)
 }
@@ -201,7 +183,7 @@ func (s redisSettings) tls() (*tls.Config, error) {
 	}
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.RedisServerName, RootCAs: authorities}
 	if s.RedisCert+s.RedisKey != "" {
-		pair, err := readKeyPair(os.ReadFile, s.RedisCert, s.RedisKey, "the key")
+		pair, err := readKeyPair(input.ReadFile, s.RedisCert, s.RedisKey, "the key")
 		if err != nil {
 			return nil, fmt.Errorf("HERALD_REDIS_CERT and HERALD_REDIS_KEY: %w", err)
 		}
@@ -216,7 +198,7 @@ func readAuthorities(setting, path string) (*x509.CertPool, error) {
 		return nil, nil
 	}
 
-	pem, err := readPEM(os.ReadFile, path)
+	pem, err := readPEM(input.ReadFile, path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", setting, err)
 	}

@@ -19,8 +19,6 @@ import (
 // ErrAmbiguousRetention means that a retention in minutes was probably meant as months.
 var ErrAmbiguousRetention = errors.New("would delete history")
 
-var autoRetention = retention.Policy{Duration: retention.AutoDuration, Auto: true}
-
 func (c *Config) parseLength() error {
 	if c.isSet("log-length") {
 		c.explicit.Length = c.LogLength
@@ -35,7 +33,7 @@ func (c *Config) parseRetention() error {
 		return nil
 	}
 	if strings.EqualFold(text, "auto") {
-		c.explicit = autoRetention.Or(c.explicit)
+		c.explicit = retention.Policy{Duration: retention.AutoDuration, Auto: true}.Or(c.explicit)
 		return nil
 	}
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil && n > 0 && n <= 3660 {
@@ -68,19 +66,10 @@ func (c *Config) MonthsAdvice() string {
 	return fmt.Sprintf("write %gs for minutes, or %gmo for months", c.explicit.Duration.Seconds(), n)
 }
 
-// InitialRetention returns the default retention of a new deployment. The retention "auto" keeps history until Redis is
-// nearly full. So it is the default only with --data, where no other program shares the Redis.
-func (c *Config) InitialRetention() retention.Policy {
-	if c.Data != "" {
-		return autoRetention
-	}
-
-	return retention.Policy{}
-}
-
 // assumedRetention returns the retention to assume until the deployment's recorded retention has been read from Redis.
+// The embedded Redis has no record, and keeps this one.
 func (c *Config) assumedRetention() retention.Policy {
-	return c.explicit.Or(c.InitialRetention()).OrDefault()
+	return c.explicit.Or(retention.Policy{Duration: retention.Month}).OrDefault()
 }
 
 // RetentionStore returns the store in which the deployment records its retention.
@@ -111,12 +100,9 @@ func (c *Config) LoadRetention(ctx context.Context, rdb redisx.Commands) (retent
 
 	store := c.RetentionStore(rdb)
 	advice := c.MonthsAdvice()
-	if advice == "" {
-		return store.Load(ctx, c.InitialRetention())
-	}
 
-	record, err := store.Load(ctx, retention.Policy{})
-	if err != nil {
+	record, err := store.Load(ctx)
+	if err != nil || advice == "" || record.IsNew {
 		return record, err
 	}
 

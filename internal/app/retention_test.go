@@ -107,14 +107,94 @@ func TestIntegrationRetentionIsRememberedInAFullRedisAndAfterALoss(t *testing.T)
 	await.True(t, "the record is back", func() bool { return rdb.Get(t.Context(), policyKey).Val() == record })
 }
 
+var limitedRedis = []string{"--maxmemory", "512mb"}
+
+func TestANewDeploymentsRetentionDependsOnRedis(t *testing.T) {
+	t.Parallel()
+	expectRetentionDays(t, apptest.Start(t), 30)
+
+	for name, c := range map[string]struct {
+		redis []string
+		days  int
+	}{
+		"no maxmemory":      {nil, 30},
+		"an evicting limit": {evictingRedis, 30},
+		"a limit":           {limitedRedis, 90},
+		"CONFIG is hidden":  {append([]string{"--rename-command", "CONFIG", "hidden"}, limitedRedis...), 90},
+		"INFO is hidden":    {append([]string{"--user", "default", "on", "nopass", "~*", "&*", "+@all", "-info"}, limitedRedis...), 30},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			// Neither another program's keys nor another deployment's make this one old.
+			server := redistest.StartAlone(t, c.redis...)
+			runOnRedis(t, server, "MSET", "sess:abc", "{}", "staging:user:{ana}:prefs", "{}")
+
+			for range 2 {
+				g := apptest.Start(t, "REDIS_URL="+server.URL())
+				expectRetentionDays(t, g, c.days)
+				publishToAna(t, g, 1)
+				g.Stop()
+			}
+		})
+	}
+}
+
+func TestADeploymentKeepsItsRetentionWhenRedisGetsALimit(t *testing.T) {
+	t.Parallel()
+	server := redistest.StartAlone(t)
+	url := "REDIS_URL=" + server.URL()
+
+	apptest.Start(t, url).Stop()
+	runOnRedis(t, server, "CONFIG", "SET", "maxmemory", "512mb")
+
+	expectRetentionDays(t, apptest.Start(t, url), 30)
+}
+
+func TestADeploymentOfAnEarlierReleaseKeepsSevenDays(t *testing.T) {
+	t.Parallel()
+
+	for name, command := range map[string][]any{
+		"a record of the default": {"SET", policyKey, `{"v":1,"retention":{"value":0,"at":0},"length":{"value":0,"at":0}}`},
+		"only a notification":     {"XADD", "user:{ana}:log", "*", "f", "{}"},
+		"only a topic":            {"ZADD", "topic:{news}:members", 0, "ana"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			server := redistest.StartAlone(t, limitedRedis...)
+			runOnRedis(t, server, command...)
+
+			expectRetentionDays(t, apptest.Start(t, "REDIS_URL="+server.URL()), 7)
+		})
+	}
+}
+
+func TestNodesThatWaitForANewRedisAgreeOnItsRetention_Race(t *testing.T) {
+	t.Parallel()
+	server := redistest.StartAlone(t, append([]string{"--appendonly", "yes"}, limitedRedis...)...)
+	server.Kill()
+
+	var nodes []*apptest.Gateway
+	for range 3 {
+		nodes = append(nodes, apptest.Launch(t, nil, "REDIS_URL="+server.URL(), publicGateway, defaultStrictness))
+	}
+	server.Restart()
+
+	for _, g := range nodes {
+		awaitReady(t, g)
+		publishToAna(t, g, 1)
+		expectRetentionDays(t, g, 90)
+	}
+}
+
 func TestIntegrationOnlyANewDataDirectoryStartsWithAuto(t *testing.T) {
 	t.Parallel()
 	data := "HERALD_DATA=" + t.TempDir()
 	path := "PATH=" + os.Getenv("PATH")
-	expectRetentionDays(t, apptest.Start(t, "REDIS_URL="+redistest.Start(t).URL()), 7)
 
 	for range 2 {
-		g := apptest.Start(t, data, path)
+		g := apptest.Start(t, data, path, publicGateway, defaultStrictness)
 		expectRetentionDays(t, g, 90)
 		publishToAna(t, g, 1)
 		g.Stop()
@@ -157,7 +237,6 @@ func TestIntegrationMinutesThatMayBeMonthsStopTheStart(t *testing.T) {
 		}
 	}
 
-	start("", nil)
 	start("6m", nil)
 	start("6m", nil)
 	for _, longer := range []string{"auto", "7d", "37m"} {

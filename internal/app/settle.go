@@ -92,7 +92,7 @@ func (g *Gateway) adoptRetention() {
 		return
 	}
 
-	record, err := g.cfg.RetentionStore(g.commands).Load(context.Background(), g.cfg.InitialRetention())
+	record, err := g.cfg.RetentionStore(g.commands).Load(context.Background())
 	if err != nil {
 		g.blocker.block(err)
 		return

@@ -108,6 +108,7 @@ func (s *Server) startNode(ctx context.Context, program string, flags []string) 
 	args := append([]string{
 		"--listen=" + s.Addr, "--admin-listen=" + admin, "--redis-url=" + s.redisURL(), "--api-keys=loadtest:" + apiKey,
 		"--publish-limit=" + noLimit, "--user-connect-limit=" + noLimit, "--connect-rate=off", "--log-format=text", "--log-level=warn",
+		"--strict=off", // TLS and email make the gateway public, and its Redis has no persistence
 	}, flags...)
 	// No HERALD_* variable of this process may change the gateway.
 	options := processOptions{bare: true, log: s.log}

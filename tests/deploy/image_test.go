@@ -115,7 +115,7 @@ func TestImageRunsAlone(t *testing.T) {
 	file := parseDockerfile(t)
 	root := t.TempDir()
 	buildImage(t, argument(t, file.build, "RUN CGO_ENABLED=0 GOGC=400 GOMEMLIMIT=1GiB GOOS=$TARGETOS GOARCH=$TARGETARCH go build "), root)
-	_, port, err := net.SplitHostPort(redistest.Start(t).Addr)
+	_, port, err := net.SplitHostPort(redistest.Start(t, "--appendonly", "yes").Addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -115,7 +115,7 @@ func TestSystemdActivatesTheGateway(t *testing.T) {
 	program := redistest.Require(t, "systemd-socket-activate")
 	addr := redistest.FreeAddr(t)
 	args := []string{"--listen=" + addr}
-	for _, setting := range patientSettings(redistest.Start(t).URL(), append(unitValues(t, "herald.service", "Environment"),
+	for _, setting := range patientSettings(redistest.Start(t, "--appendonly", "yes").URL(), append(unitValues(t, "herald.service", "Environment"),
 		"HERALD_ADMIN_LISTEN=off", "HERALD_DRAIN_DELAY=0s", "RUNTIME_DIRECTORY="+t.TempDir())...) {
 		args = append(args, "--setenv="+setting)
 	}

@@ -347,7 +347,7 @@ func TestCLIBanner(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	socket := serve("HERALD_API_KEYS=")
+	socket := serve("HERALD_API_KEYS=", gatewaytest.AnyRedis)
 	socket.Args = append(socket.Args, "--listen=unix:"+filepath.Join(dir, "s"), "--admin-listen=off")
 	socket.start().err.await(t, `"listening"`)
 	socket.out.await(t, "curl")

@@ -55,6 +55,9 @@ func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
 	expectCopy(t, 1, "stop all", both...)
 	g.Stop()
 
+	const passed = "shop:herald:durable1"
+	old.Client().Copy(ctx, "shop:cart", passed, 3, false)
+
 	for mistake, cause := range map[string]string{
 		"OLD_REDIS_URL=":                                 "OLD_REDIS_URL",
 		"OLD_REDIS_URL=" + old.URL():                     "no users",
@@ -83,6 +86,9 @@ func TestIntegrationCopyOnlyReadsASharedServer(t *testing.T) {
 	rdb := cluster.Client()
 	if rdb.Exists(ctx, "shop:cart").Val()+rdb.Exists(ctx, "other:cart").Val() > 0 {
 		t.Error("the app's keys were copied")
+	}
+	if rdb.Exists(ctx, passed).Val() > 0 {
+		t.Error("the Cluster counts as having passed the old server's check at startup")
 	}
 	if rdb.Exists(ctx, "neighbour").Val() == 0 {
 		t.Error("the advice has deleted another program's key")

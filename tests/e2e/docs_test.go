@@ -201,7 +201,7 @@ func runPage(t *testing.T, list []block) *reader {
 	}
 
 	if slices.ContainsFunc(list, func(b block) bool { return strings.Contains(b.text, secondRedis) }) {
-		addresses = append(addresses, secondRedis, redistest.StartAlone(t).Addr)
+		addresses = append(addresses, secondRedis, redistest.StartAlone(t, "--appendonly", "yes").Addr)
 	}
 
 	r := newReader(t, addresses...)
@@ -243,7 +243,7 @@ func newReader(t *testing.T, addresses ...string) *reader {
 	// A loopback address of 16 million, so that no other page or program has the ports.
 	n := rand.Uint32()
 	host := fmt.Sprintf("127.%d.%d.%d", 1+n>>16%250, n>>8&0xff, 1+n%250)
-	r.addresses = strings.NewReplacer(append(addresses, "127.0.0.1:6379", redistest.StartAlone(t).Addr, "127.0.0.1:3", host+":3", "bind 127.0.0.1", "bind "+host, "bin/gateway", "gateway")...)
+	r.addresses = strings.NewReplacer(append(addresses, "127.0.0.1:6379", redistest.StartAlone(t, "--appendonly", "yes").Addr, "127.0.0.1:3", host+":3", "bind 127.0.0.1", "bind "+host, "bin/gateway", "gateway")...)
 	// `go run ./cmd/gateway`, `scripts/run.sh` and `gateway` are the program that these tests built; curl
 	// fails on a refusal, and a stream that --max-time ends is no failure.
 	r.shim("gateway", `exec "`+gatewaytest.Build(t)+`" "$@"`)

@@ -139,6 +139,30 @@ func TestStrict(t *testing.T) {
 	}
 }
 
+func TestAPublicGatewayStartsOnceRedisKeepsItsData(t *testing.T) {
+	t.Parallel()
+	const public = "HERALD_TRUSTED_PROXIES=127.0.0.1"
+
+	code, output := gatewaytest.Refused(t, public)
+	if code != 2 || !strings.Contains(output, "embedded Redis") || strings.Contains(output, "HERALD_DEMO") {
+		t.Errorf("without a Redis: exit code %d: %s", code, output)
+	}
+
+	r := redistest.StartAlone(t)
+	settings := gatewaytest.Settings(r.URL(), public, gatewaytest.DefaultStrictness)
+
+	code, output = gatewaytest.Refused(t, settings...)
+	if code != 1 || !strings.Contains(output, "CONFIG SET appendonly yes") {
+		t.Errorf("without persistence: exit code %d: %s", code, output)
+	}
+	newSubcommand(t, "export").with("REDIS_URL="+r.URL(), public, "HERALD_STRICT=on").start().exits(0)
+
+	if err := r.Client().ConfigSet(t.Context(), "appendonly", "yes").Err(); err != nil {
+		t.Fatal(err)
+	}
+	gatewaytest.Start(t, settings...).Publish("alice", "1")
+}
+
 // TestStrictWithoutRedis: a Redis that does not answer does not stop the start.
 func TestStrictWithoutRedis(t *testing.T) {
 	t.Parallel()

@@ -148,7 +148,7 @@ func TestASocketOfSystemd(t *testing.T) {
 	if err := <-answered; err != nil {
 		t.Errorf("a request during the restart: %v", err)
 	}
-	if code, out := gatewaytest.Refused(t, gatewaytest.Settings(redisURL, "HERALD_LISTEN=systemd")...); code == 0 || !strings.Contains(out, "HERALD_LISTEN: systemd has passed no such socket") {
+	if code, out := gatewaytest.Refused(t, gatewaytest.Settings(redisURL, "HERALD_LISTEN=systemd", gatewaytest.AnyRedis)...); code == 0 || !strings.Contains(out, "HERALD_LISTEN: systemd has passed no such socket") {
 		t.Errorf("without systemd: exit code %d: %s", code, out)
 	}
 }

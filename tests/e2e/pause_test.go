@@ -144,7 +144,7 @@ func TestThePanelSavesTheBrowsersZoneAndSaysThatTodayIsPaused(t *testing.T) {
 	p.run(fmt.Sprintf(`%s[%d].control.click()`, inSettings(part("pause-day")), (time.Now().In(zone).Weekday()+6)%7))
 	awaitStored(t, s.g, "timezone", fmt.Sprintf("%q", zone))
 	p.await("the menu for the zone", inSettings(part("zone"))+fmt.Sprintf(`[0]?.control.value === %q`, zone))
-	p.await("the summaries", panelSays("pause-hint", "one summary email every 6 days"))
+	p.await("the summaries", panelSays("pause-hint", "one summary email every 14 days"))
 
 	p.run(inSettings(part("pause-choice")) + `[0].click()`)
 	p.await("the pause", panelSays("paused", "Paused until"))
@@ -155,7 +155,7 @@ func TestThePanelSavesTheBrowsersZoneAndSaysThatTodayIsPaused(t *testing.T) {
 	responds(t, s.g.Backend("PATCH", "/users/alice/preferences", `{"emailSchedule":{"*":"90m"}}`), 200, "")
 	p.run(`window.menu = () => ` + inSettings(part("schedule")) + `[0]`)
 	p.await("the intervals", `menu().value === "90m" && [...menu().options].map((o) => o.text).join() ===
-		"Automatic,For each notification,Hourly,Every 90 minutes,Daily summary"`)
+		"Automatic,For each notification,Hourly,Every 90 minutes,Daily summary,Weekly summary"`)
 
 	p.do(chromedp.Reload())
 	p.await("a connection", pageClient+`?.state === "open"`)

@@ -49,7 +49,7 @@ func TestStartsThatAreRefused(t *testing.T) {
 		"limit without unit":     {"HERALD_CONNECT_LIMIT", []string{"HERALD_CONNECT_LIMIT=1/60"}},
 		"listen on nonsense":     {"HERALD_LISTEN", []string{"HERALD_LISTEN=nonsense"}},
 		"listen at no path":      {"HERALD_LISTEN", []string{"HERALD_LISTEN=:0,unix:socket"}},
-		"listen in no directory": {"HERALD_LISTEN", []string{"HERALD_LISTEN=unix:/nowhere/socket"}},
+		"listen in no directory": {"HERALD_LISTEN", []string{"HERALD_LISTEN=unix:/nowhere/socket", gatewaytest.AnyRedis}},
 		"nobody's PROXY header":  {"HERALD_PROXY_PROTOCOL", []string{"HERALD_PROXY_PROTOCOL=on"}},
 		"listen where one is":    {"HERALD_LISTEN", []string{"HERALD_LISTEN=" + occupied.Addr().String()}},
 		"admin where one is":     {"HERALD_ADMIN_LISTEN", []string{"HERALD_ADMIN_LISTEN=" + occupied.Addr().String()}},

@@ -254,7 +254,7 @@ func (s site) thingMembers() (members []string) {
 
 		for _, key := range server.Keys(ctx, "*thing*").Val() {
 			members = append(members, key+"="+strings.Join(server.ZRange(ctx, key, 0, -1).Val(), ","))
-			if days := server.PTTL(ctx, key).Val().Hours() / 24; days < 7 || days > 10.5 {
+			if days := server.PTTL(ctx, key).Val().Hours() / 24; days < 30 || days > 33.5 {
 				s.t.Errorf("%s lasts for %.1f days", key, days)
 			}
 		}

@@ -44,7 +44,7 @@ func TestRegisteringAWorkspace(t *testing.T) {
 		}
 
 		const options = "/preferences/workspaces/a%2F1?include=options"
-		if body := s.expect(s.as("ana", "GET", options, ""), 200, `"schedules":["immediate","daily"]`); strings.Contains(body, "Acme") {
+		if body := s.expect(s.as("ana", "GET", options, ""), 200, `"schedules":["immediate","daily","weekly"]`); strings.Contains(body, "Acme") {
 			s.t.Errorf("a stranger reads the name: %s", body)
 		}
 		s.publish("x", `"userId":"ana","workspace":"a/1"`)

@@ -71,16 +71,16 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 		s.extras = newExtras(t)
 	}
 
-	var firstSettings []string
+	// A new deployment's retention differs between releases. The second gateway must remember this one.
+	firstSettings := []string{"HERALD_LOG_RETENTION=7d"}
 	if run.storage == sharedRedis {
 		s.startRedis(t, topology)
 	} else {
 		s.useNewDataDirectory(t)
-		firstSettings = []string{"HERALD_LOG_RETENTION=7d"} // as on a shared Redis; the second gateway must remember it
 	}
 
 	if run.beside {
-		s.start(t, run.second)
+		s.start(t, run.second, firstSettings...)
 	}
 	other := s.g
 	s.start(t, run.first, firstSettings...)

@@ -77,7 +77,7 @@ func TestIntervalsAreCheckedAndWrittenInHoursWherePossible(t *testing.T) {
 		}
 	}
 
-	const options = `"schedules":["immediate","daily"],"intervals":["1h"]`
+	const options = `"schedules":["immediate","daily","weekly"],"intervals":["1h"]`
 	if got := string(d.call("GET", "/users/ana/preferences?include=options", "").Body); !strings.Contains(got, options) {
 		t.Error(got)
 	}

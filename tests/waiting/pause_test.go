@@ -136,7 +136,7 @@ func TestIntegrationABusyPauseListsOrCountsEveryNotification(t *testing.T) {
 func TestExtendingAPauseKeepsTheRhythmOfSummaries(t *testing.T) {
 	t.Parallel()
 
-	d := start(t, site.Options{})
+	d := start(t, retention("7d"))
 	d.call("PUT", "/workspaces/acme", `{"name":"Acme"}`)
 	d.pauseFor(4 * day)
 
@@ -165,7 +165,7 @@ func TestExtendingAPauseKeepsTheRhythmOfSummaries(t *testing.T) {
 func TestAReadNotificationCausesNoSummary(t *testing.T) {
 	t.Parallel()
 
-	d := start(t, site.Options{})
+	d := start(t, retention("7d"))
 	d.pauseFor(7 * day)
 
 	read := d.notify(`"message":"Was read"`, byEmail)

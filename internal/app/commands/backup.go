@@ -97,7 +97,7 @@ func (b *Backup) resolveRetention(ctx context.Context) (importRetention, error) 
 		return importRetention{}, err
 	}
 
-	isNew := record.Version == 0 && record.Policy() == retention.Policy{}
+	isNew := record.IsNew || (record.Version == 0 && record.Policy() == retention.Policy{})
 	if isNew && own != (retention.Policy{}) {
 		hasAny, err := b.hasNotifications(ctx, b.rdb, "+")
 		if err != nil {
@@ -108,15 +108,12 @@ func (b *Backup) resolveRetention(ctx context.Context) (importRetention, error) 
 
 	advice := c.MonthsAdvice()
 	if isNew && c.Data == "" {
-		r := importRetention{policy: own.OrDefault(), record: record.With(own)}
+		r := importRetention{policy: own.Or(record.Policy()).OrDefault(), record: record.With(own)}
 		if advice != "" {
 			r.warnings = []string{fmt.Sprintf("this import sets HERALD_LOG_RETENTION to %s: %s", duration.Spell(own.Duration), advice)}
 		}
 
 		return r, nil
-	}
-	if isNew && advice != "" { // LoadRetention has then not applied the default of a new directory
-		record = record.With(retention.Policy{Duration: retention.AutoDuration, Auto: true})
 	}
 
 	return longerRetention(own, record), nil

@@ -17,6 +17,7 @@ import (
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/membership"
+	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )
 
@@ -85,7 +86,7 @@ func (c copier) ownKeys(keys []string) []string {
 	return slices.DeleteFunc(keys, func(key string) bool {
 		f, prefix := keyschema.Find(key)
 
-		return f == nil || prefix != c.space.Prefix || copymark.Is(key)
+		return f == nil || prefix != c.space.Prefix || copymark.Is(key) || f == redisinfo.PassedFamily
 	})
 }
 

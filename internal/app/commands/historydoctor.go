@@ -37,7 +37,7 @@ func examineHistory(cfg *app.Config, rdb redisx.Commands, report redisinfo.Repor
 // reports what a node with doctor's settings would decide.
 func examineDeletion(ctx context.Context, cfg *app.Config, rdb redisx.Commands, report redisinfo.Report) []redisinfo.Finding {
 	store := cfg.RetentionStore(rdb)
-	record, err := store.Load(ctx, cfg.InitialRetention())
+	record, err := store.Load(ctx)
 	if err != nil {
 		return nil
 	}

@@ -302,7 +302,7 @@ func TestImportNeverShortensHistory(t *testing.T) {
 	} {
 		importRows(t, []string{url, step.setting}, "", step.want)
 
-		record, err := store.Load(t.Context(), retention.Policy{})
+		record, err := store.Load(t.Context())
 		if err != nil || record.Policy() != step.remembered {
 			t.Errorf("after %s, Redis remembers %+v (%v)", step.setting, record.Policy(), err)
 		}
@@ -322,7 +322,7 @@ func TestImportWithAutoKeepsAFixedRetentionOfOverAWeek(t *testing.T) {
 	importRows(t, []string{url, "HERALD_LOG_RETENTION=30d"}, "", "<nil>")
 	importRows(t, []string{url, "HERALD_LOG_RETENTION=auto"}, "", "uses the deployment's 30 days")
 
-	record, err := store.Load(t.Context(), retention.Policy{})
+	record, err := store.Load(t.Context())
 	if err != nil || record.Policy() != (retention.Policy{Duration: 30 * duration.Day}) {
 		t.Errorf("Redis remembers %+v (%v)", record.Policy(), err)
 	}
@@ -335,7 +335,7 @@ func TestImportKeepsTheDefaultsOfADeploymentWithoutARecord(t *testing.T) {
 	url := "REDIS_URL=" + server.URL()
 	row := oldRow("ana", time.Now().Add(-3*duration.Day).UnixMilli(), "")
 
-	importRows(t, []string{url}, row, "Imported 1 notification")
+	importRows(t, []string{url, "HERALD_LOG_RETENTION=7d"}, row, "Imported 1 notification")
 	if n, err := server.Client().Del(t.Context(), "herald:retention:policy").Result(); n != 1 {
 		t.Fatalf("there was no record (%v)", err)
 	}

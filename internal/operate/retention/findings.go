@@ -61,7 +61,7 @@ func ExamineAuto(kept time.Duration, report redisinfo.Report, settingsFile strin
 			f.Text += "; the server hides its limit, so auto deletes only when writes are rejected"
 			return f
 		}
-		if info.MaxMemory == 0 || info.Policy != "noeviction" {
+		if cannotMakeRoom(server) {
 			f.Level = redisinfo.Warn
 			f.Text += ", and cannot make room"
 			f.Advice = "give Redis a maxmemory and the maxmemory-policy noeviction"

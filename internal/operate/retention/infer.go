@@ -2,6 +2,8 @@ package retention
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +12,8 @@ import (
 
 	"herald/internal/inbox"
 	"herald/internal/redis/janitor"
+	"herald/internal/redis/keyschema"
+	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )
 
@@ -44,7 +48,7 @@ func (l logInfo) retention() time.Duration {
 // holds the retention to which the expiry of all users' logs was last extended. That key can be missing, because
 // release 0.5.0 writes it only after running for ten minutes, and lets it expire. So infer also derives the retention
 // from the lifetimes of the logs. It ignores the lifetime of a log whose newest notification is older than doneKey.
-func (s Store) infer(ctx context.Context, initial Policy) (Record, error) {
+func (s Store) infer(ctx context.Context) (Record, error) {
 	extended, extendedAge, err := s.readExtended(ctx)
 	if err != nil {
 		return Record{}, err
@@ -67,10 +71,12 @@ func (s Store) infer(ctx context.Context, initial Policy) (Record, error) {
 		return Record{}, err
 	}
 
-	r := Record{isInferred: isScanned, longestLog: length}
-	if isEmpty {
-		r.Retention = recordedSetting{Value: initial.Duration.Milliseconds(), Auto: initial.Auto}
+	r := Record{IsNew: isEmpty && extended == 0, isInferred: isScanned, longestLog: length}
+	if r.IsNew {
+		r.Retention, err = s.initialRetention(ctx)
+		return r, err
 	}
+
 	// Ignore a retention under an hour. Keys outlive the retention by a safety margin, which makes so short a value
 	// unreliable.
 	if longest >= time.Hour && longest != Week {
@@ -81,6 +87,29 @@ func (s Store) infer(ctx context.Context, initial Policy) (Record, error) {
 	}
 
 	return r, nil
+}
+
+// initialRetention returns the retention of a new deployment: "auto" if it can make room on every primary, and otherwise
+// Month. It fails if a primary does not respond, because the result is recorded for good.
+func (s Store) initialRetention(ctx context.Context) (recordedSetting, error) {
+	report, err := redisinfo.Take(ctx, s.Redis, redisinfo.TakeOptions{Budget: s.Timeout, Probes: 1})
+	if err != nil {
+		return recordedSetting{}, err
+	}
+	if len(report.Silent) > 0 {
+		return recordedSetting{}, fmt.Errorf("no response from Redis at %s", report.Silent[0])
+	}
+
+	primaries := report.Primaries()
+	if len(primaries) == 0 || slices.ContainsFunc(primaries, cannotMakeRoom) {
+		return recordedSetting{Value: Month.Milliseconds()}, nil
+	}
+
+	return recordedSetting{Value: AutoDuration.Milliseconds(), Auto: true}, nil
+}
+
+func cannotMakeRoom(server redisinfo.Report) bool {
+	return server.Info.MaxMemory == 0 || server.Info.Policy != "noeviction"
 }
 
 // withRollback accounts for a temporary rollback to release 0.5.0, which ignores the Record and stores its retention
@@ -139,7 +168,7 @@ func (s Store) scanLogs(ctx context.Context, visit func(logInfo)) (isEmpty bool,
 	err := janitor.Scan(ctx, s.Redis, keys.Prefix+"*", options, func(names []string) error {
 		var userIDs []string
 		for _, name := range names {
-			isEmpty = isEmpty && isBusKey(name)
+			isEmpty = isEmpty && !s.isData(name)
 			if userID, _, ok := keys.CutUserKey(name); ok && name == keys.Log(userID) {
 				userIDs = append(userIDs, userID)
 			}
@@ -151,10 +180,12 @@ func (s Store) scanLogs(ctx context.Context, visit func(logInfo)) (isEmpty bool,
 	return isEmpty && err == nil, err
 }
 
-// isBusKey reports whether a key is one that a node may write before it knows the retention. Such a key does not count
-// as stored data.
-func isBusKey(name string) bool {
-	return strings.HasSuffix(name, ":canary") || strings.Contains(name, "herald:announcing")
+// isData reports whether a key holds this deployment's data. The keys of other programs and deployments do not, and
+// neither do those that a node writes without being asked to store anything.
+func (s Store) isData(key string) bool {
+	f, prefix := keyschema.Find(strings.TrimPrefix(key, s.Keys.Prefix))
+
+	return f != nil && prefix == "" && !f.Housekeeping
 }
 
 func (s Store) readLogs(ctx context.Context, userIDs []string, visit func(logInfo)) error {

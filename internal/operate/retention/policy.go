@@ -7,8 +7,11 @@ import (
 )
 
 const (
-	// Week is the default retention. "auto" keeps this much even when memory is short.
+	// Week is the retention of a deployment that has data but has recorded none. "auto" keeps this much even when memory
+	// is short.
 	Week = 7 * 24 * time.Hour
+	// Month is the retention of a new deployment on a Redis where "auto" cannot work.
+	Month = 30 * 24 * time.Hour
 	// AutoDuration is how much history "auto" keeps if there is enough memory.
 	AutoDuration = 90 * 24 * time.Hour
 	// DefaultLength is the default number of notifications per user.

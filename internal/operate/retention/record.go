@@ -42,6 +42,7 @@ type Record struct {
 	Length    recordedSetting `json:"length"`
 
 	// These fields are set only if the record was inferred from a scan of all logs.
+	IsNew      bool `json:"-"` // the deployment has stored nothing yet
 	isInferred bool
 	longestLog int64
 }
@@ -122,8 +123,8 @@ func (r Record) AfterStart(explicit Policy) Record {
 }
 
 // Load returns the stored record, or infers one from the data. If Redis has no data yet, the record gets the retention
-// of initial. Load writes nothing.
-func (s Store) Load(ctx context.Context, initial Policy) (Record, error) {
+// of a new deployment. Load writes nothing.
+func (s Store) Load(ctx context.Context) (Record, error) {
 	var stored Record
 	var failure error
 
@@ -140,7 +141,7 @@ func (s Store) Load(ctx context.Context, initial Policy) (Record, error) {
 		return Record{}, failure
 	}
 
-	return s.infer(ctx, initial)
+	return s.infer(ctx)
 }
 
 // Sync merges r with the stored record, and stores the result. It works when Redis is full. The returned record is

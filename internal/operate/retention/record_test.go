@@ -35,7 +35,7 @@ func TestIntegrationRetentionIsInferredFromStoredData(t *testing.T) {
 		rdb.HSet(ctx, keys.State("ana"), "last", time.Now().Add(-c.logAge).UnixMilli())
 		rdb.Set(ctx, keys.Log("damaged"), "no stream", 0)
 
-		record, err := store.Load(ctx, Policy{Duration: AutoDuration, Auto: true})
+		record, err := store.Load(ctx)
 		if err != nil || record.Policy() != (Policy{Duration: c.want}) {
 			t.Errorf("%s: %+v, %v; want %v", name, record.Policy(), err, c.want)
 		}
@@ -58,7 +58,7 @@ func TestIntegrationLatestChoiceWinsAfterALoss(t *testing.T) {
 			}
 		}
 
-		got, err := store.Load(ctx, Policy{})
+		got, err := store.Load(ctx)
 		if err != nil || got.Policy() != (Policy{Duration: 30 * day, Length: 5000}) {
 			t.Errorf("%+v, %v", got.Policy(), err)
 		}
@@ -88,7 +88,7 @@ func TestIntegrationRetentionRaisedDuringARollbackIsKept(t *testing.T) {
 	} {
 		rdb.Set(ctx, doneKey(store.Keys), c.extended.Milliseconds(), doneLife-c.age)
 
-		got, err := store.Load(ctx, Policy{})
+		got, err := store.Load(ctx)
 		if err != nil || got.Policy() != c.want {
 			t.Errorf("%s: %+v, %v", name, got.Policy(), err)
 		}

@@ -23,6 +23,8 @@ type Options struct {
 	SettingsFile    string        // as in Circumstances
 	// Advise rewrites the findings of a report, for a Redis that is configured in another way. Optional.
 	Advise func(*Report, []Finding) []Finding
+	// Sampled is called with each new report. Optional.
+	Sampled func(context.Context, Report)
 	// Caches are further caches whose hit ratio is watched, with their counters
 	// since the program's start. Default none: Redis's own are always watched.
 	Caches map[string]func() (hits, misses uint64)
@@ -191,6 +193,9 @@ func (s *Sampler) lookLocked(ctx context.Context) error {
 	s.status = Status{Report: r, Evicted: s.evicted.total, Findings: found, Ratios: trend.Ratios, Slow: s.status.Slow + uint64(len(slow)), Embedded: s.o.Embedded}
 	s.mu.Unlock()
 	s.tell(found, first)
+	if s.o.Sampled != nil {
+		s.o.Sampled(ctx, r)
+	}
 	return nil
 }
 

@@ -30,8 +30,8 @@ type Gateway struct {
 }
 
 // Start runs a gateway on free ports until the test ends, and waits until it is ready. It has the keys of
-// gatewaytest.Settings, no limits and the embedded Redis. settings are NAME=value variables that override
-// this, such as REDIS_URL.
+// gatewaytest.Settings, no limits, gatewaytest.AnyRedis and the embedded Redis. settings are NAME=value
+// variables that override this, such as REDIS_URL.
 func Start(t testing.TB, settings ...string) *Gateway {
 	t.Helper()
 	return StartWith(t, nil, settings...)
@@ -74,7 +74,7 @@ func Launch(t testing.TB, more []app.Feature, settings ...string) *Gateway {
 func Build(t testing.TB, more []app.Feature, settings ...string) (*app.Gateway, error) {
 	cfg, err := app.Parse(nil, append(gatewaytest.Settings("",
 		"HERALD_LISTEN=127.0.0.1:0", "HERALD_ADMIN_LISTEN=127.0.0.1:0", "HERALD_DRAIN_DELAY=0s", "HERALD_DRAIN=100ms",
-		"HERALD_REDIS_TIMEOUT=10s", "HERALD_JANITOR=off"), settings...), more...)
+		"HERALD_REDIS_TIMEOUT=10s", "HERALD_JANITOR=off", gatewaytest.AnyRedis), settings...), more...)
 	if err != nil {
 		return nil, err
 	}

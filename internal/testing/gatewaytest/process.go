@@ -52,7 +52,7 @@ type process struct {
 
 // Start runs the gateway and waits until it is ready. Its environment has PATH, HOME, free
 // loopback ports, JSON logs, a runtime directory, a drain of half a second without a delay, no
-// janitor, and PatientWithRedis. The given KEY=VALUE settings override these, a KEY alone removes one, and one
+// janitor, AnyRedis and PatientWithRedis. The given KEY=VALUE settings override these, a KEY alone removes one, and one
 // that begins with -- is a flag. The test fails if the process exits by itself, or if its log
 // reports a data race or a panic.
 func Start(t testing.TB, env ...string) *Gateway {
@@ -86,7 +86,7 @@ func LaunchActivated(t testing.TB, program string, sockets []*os.File, env ...st
 		g.cmd.ExtraFiles = sockets
 		env = append(slices.Clip(env), "LISTEN_FDS="+strconv.Itoa(len(sockets)))
 	}
-	g.cmd.Env = environment(t, env)
+	g.cmd.Env = environment(t, append([]string{AnyRedis}, env...))
 	g.cmd.Stdout, g.cmd.Stderr = g.stdout.file, g.stderr.file
 	g.cmd.SysProcAttr = proctest.Attr(syscall.SIGKILL)
 	if err := g.cmd.Start(); err != nil {
@@ -125,6 +125,13 @@ const (
 	PatientWithRedis = "HERALD_REDIS_TIMEOUT=10s"
 	// ProductTimeout restores the gateway's own default, which a busy machine exceeds.
 	ProductTimeout = "HERALD_REDIS_TIMEOUT"
+)
+
+// AnyRedis lets a public gateway start on the embedded Redis, or on a test's Redis without persistence. Start sets it,
+// but Refused does not. DefaultStrictness removes it.
+const (
+	AnyRedis          = "HERALD_STRICT=off"
+	DefaultStrictness = "HERALD_STRICT"
 )
 
 // environment returns the variables, each with its last value.

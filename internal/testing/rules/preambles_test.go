@@ -19,6 +19,7 @@ var settingsPreamble = []string{
 		"removed from them.",
 	"- **Secrets** can also be read from a file. Add [`_FILE` to the variable's " +
 		"name](key-rotation.md#keep-your-secrets-in-files), and set it to the file's path.",
+	"- **Files** that a setting names, such as keys, certificates and templates, can have up to 1 MiB each.",
 	"- **Tracing** is not covered here, because it uses [the standard `OTEL_*` " +
 		"variables](operating.md#export-traces).",
 }
