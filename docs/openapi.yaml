@@ -9356,7 +9356,10 @@ components:
             and the same `workspace`. Use it for a status where only the latest value matters. It
             can have at most 64 bytes.
 
-            Open connections first get a `recall` frame for the old notification.
+            Open connections first get a `recall` frame for the old notification. If both have the
+            same `fallback`, a message that is waiting
+            [keeps its time](reference/delivery-rules.md#when-a-notification-replaces-another), and
+            gets the new content.
           type: [string, integer, 'null']
           minimum: 0
           minLength: 1

@@ -215,6 +215,21 @@ func (c Content) ScopedKey() string {
 	return c.CollapseKey + "\x00" + c.Workspace
 }
 
+// SeriesOf returns the notify.SeriesName of a frame, or "" if its publisher has set no collapse key.
+func SeriesOf(frame string) string {
+	head, _, _ := strings.Cut(frame, `,"message":`)
+	if !strings.Contains(head, `"collapseKey":`) {
+		return ""
+	}
+
+	c, err := Message{Frame: head + "}"}.Content()
+	if err != nil || c.Group != nil {
+		return ""
+	}
+
+	return notify.SeriesName(c.Workspace, c.CollapseKey)
+}
+
 // Content decodes the message's frame.
 func (m Message) Content() (c Content, _ error) {
 	if err := json.Unmarshal([]byte(m.Frame), &c); err != nil {

@@ -143,11 +143,12 @@ func (m *message) noteWait(ctx context.Context) {
 	}
 }
 
-// endSkipped notes that the events of skipped items are no longer owed, and undoes noteWait.
+// endSkipped notes that the events of skipped items are no longer owed, undoes noteWait, and ends their waits.
 func (f *Fallback) endSkipped(ctx context.Context, e delayed.Entry, skipped []*sendpolicy.Verdict) {
 	for _, v := range skipped {
 		switch {
 		case !hasPlans(v):
+			f.endWait(ctx, v)
 		case v.Planner != 0 && v.Group.Plans.Waiting[v.Channel.Name].Planner == v.Planner:
 			f.warnUnrecorded(f.boxes.EndEvents(ctx, groupMessage(v, e), inbox.Ending{Ended: sendpolicy.EventIDs(v.Due)}))
 		default:

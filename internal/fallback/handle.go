@@ -152,6 +152,9 @@ func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
 		return t.retryAfter(ackTime)
 	}
 	if err == nil {
+		verdicts, err = f.sharePlaces(ctx, t, verdicts)
+	}
+	if err == nil {
 		err = f.joinWindows(ctx, t, verdicts)
 	}
 	if err != nil {
@@ -225,8 +228,8 @@ func (f *Fallback) decideOn(ctx context.Context, t *task, g *inbox.Group, channe
 		return nil, err
 	}
 
-	for i, c := range cases {
-		c.Stopped = channels[i].queue.Stopped()
+	for _, c := range cases {
+		c.Stopped = named(channels, c.Channel.Name).queue.Stopped()
 	}
 
 	verdicts, err := f.sources.Decide(ctx, cases...)

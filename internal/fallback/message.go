@@ -263,7 +263,10 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	// A retry for one receiver stands in for a message to all only if no attempt has reached any.
 	decisive := slices.DeleteFunc(slices.Clone(m.items), func(it *sendpolicy.Verdict) bool { return receiver != "" && !it.Unsent })
 
-	locked, err := m.lockGroups(ctx, decisive)
+	locked, err := m.claimWaits(ctx)
+	if locked {
+		locked, err = m.lockGroups(ctx, decisive)
+	}
 	if err != nil {
 		return r, err
 	}
@@ -333,6 +336,9 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 		if a.Result.Pending() {
 			r.later = append(r.later, retry{m.ch.Name, a.Receiver, a.RetryDelay(o.failing)})
 		}
+	}
+	if r.reached && (receiver != "" || len(r.later) > 0) {
+		m.noteReached(ctx)
 	}
 	return r, nil
 }

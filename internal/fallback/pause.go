@@ -69,7 +69,7 @@ func (s *summary) rejoin(ctx context.Context, verdicts []*sendpolicy.Verdict) er
 	timers := map[digests.Window]digests.Timer{}
 	for _, v := range verdicts {
 		opener := unusedWindowID(nowOf(s.entry)) // the old window may already have the notification's ID
-		member, group := memberOf(v, v.InboxID)
+		member, group := memberOf(v, memberID(v))
 
 		timer, err := s.f.windows.Rejoin(ctx, s.stored(), opener, member, group, v.Lane, sendpolicy.EventIDs(v.Due))
 		if err != nil {

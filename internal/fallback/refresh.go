@@ -43,6 +43,10 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		return m, false, nil
 	}
 
+	if err := s.claimStored(ctx); err != nil {
+		return m, false, err
+	}
+
 	if id, single := delivery.ParseEventID(eventID); single && s.items[0].Group != nil {
 		v := s.items[0]
 		isHead := func(it *sendpolicy.Item) bool { return it.ID == id }
@@ -72,6 +76,10 @@ func (s *summary) gatherOne(ctx context.Context, id notify.ID, resend int64, fra
 	scope := sendpolicy.DecisionScope{Trigger: sendpolicy.OutboxRetry, UserID: s.entry.UserID, ID: id}
 	scope.Entry.Unless = notify.FallbackRead
 	scope.Entry.Resend = resend
+
+	if resend == 0 {
+		scope.Entry.Series = delivery.SeriesOf(frame)
+	}
 
 	var group *inbox.Group
 	if sendpolicy.InGroup(frame) && resend == 0 {

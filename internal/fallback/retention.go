@@ -170,7 +170,7 @@ func (f *Fallback) isOutlived(ctx context.Context, v *sendpolicy.Verdict) (bool,
 func (f *Fallback) oldItems(verdicts []*sendpolicy.Verdict) (old []*sendpolicy.Verdict) {
 	for _, v := range verdicts {
 		for _, it := range v.Items() {
-			if v.Action == delivery.Skip && !it.OnlyShown() && f.sources.IsOld(it.ID) {
+			if v.Action == delivery.Skip && !it.OnlyShown() && (it.Series == nil || it.ID == it.Series.Newest) && f.sources.IsOld(it.ID) {
 				old = append(old, &sendpolicy.Verdict{Decision: v.Decision, Item: it, Plan: v.Plan})
 			}
 		}

@@ -20,9 +20,10 @@ func (f *Fallback) sift(ctx context.Context, entries []delayed.Entry) []bool {
 	var places []int
 
 	for i, e := range entries {
-		// A group outlives its first item, and a retry has a receipt to end. What has no bell would look as if it were gone.
+		// A group or a series outlives its first item, and a retry has a receipt to end.
+		// What has no bell would look as if it were gone.
 		t, ok := newTask(e, f.channels)
-		if ok && t.Unless != notify.FallbackNever && !t.Grouped && t.Receiver == "" && !t.tooLate() && !t.foreign() {
+		if ok && t.Unless != notify.FallbackNever && !t.Grouped && t.Series == "" && t.Receiver == "" && !t.tooLate() && !t.foreign() {
 			usual = append(usual, e)
 			references = append(references, t.Reference)
 			tasks = append(tasks, t)

@@ -33,22 +33,22 @@ func (f *Fallback) newSummary(timer delayed.Entry, ch *channel, window notify.ID
 	return &summary{message: m}
 }
 
-func (s *summary) stored() digests.Window {
-	return digests.Window{UserID: s.entry.UserID, Channel: s.ch.Name, ID: s.window}
+func (m *message) stored() digests.Window {
+	return digests.Window{UserID: m.entry.UserID, Channel: m.ch.Name, ID: m.window}
 }
 
 // gather judges the members that it has not seen yet, each as its own fallback would be judged now. It judges all groups
-// anew, since further events may have joined. followed are those of digests.State.
+// and series anew, since they may have grown. followed are those of digests.State.
 func (s *summary) gather(ctx context.Context, followed map[string]digests.Member) error {
 	members, err := s.f.windows.Members(ctx, s.stored())
 	if err != nil {
 		return err
 	}
 
-	ofGroup := func(v *sendpolicy.Verdict) bool { return v.Group != nil }
-	s.items = slices.DeleteFunc(s.items, ofGroup)
-	s.skipped = slices.DeleteFunc(s.skipped, ofGroup)
-	s.held = slices.DeleteFunc(s.held, ofGroup)
+	mayGrow := func(v *sendpolicy.Verdict) bool { return v.Group != nil || v.Series != nil }
+	s.items = slices.DeleteFunc(s.items, mayGrow)
+	s.skipped = slices.DeleteFunc(s.skipped, mayGrow)
+	s.held = slices.DeleteFunc(s.held, mayGrow)
 
 	judged := map[notify.ID]bool{}
 	for _, v := range slices.Concat(s.items, s.skipped, s.held) {

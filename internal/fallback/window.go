@@ -73,7 +73,12 @@ func memberOf(v *sendpolicy.Verdict, item notify.ID) (digests.Member, digests.Gr
 		group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
 	}
 
-	return digests.Member{ID: item, Code: string(v.Plan.AppendCode(nil, v.Urgency))}, group
+	code := string(v.Plan.AppendCode(nil, v.Urgency))
+	if v.Waiter != nil {
+		code += via.SeriesMark + v.Waiter.Series
+	}
+
+	return digests.Member{ID: item, Code: code}, group
 }
 
 // noteFlooded lets the timeline say why a verdict's notification or events are in a window.

@@ -14,7 +14,7 @@
 --                            update. The score has the time of the change, or the newest id if that
 --                            is later
 --   COLLAPSE                 the member is 'k' and a collapse key with its workspace (collapse.go). The
---                            score has the id of the last notification with it
+--                            score has the id of the last notification with it. For 'w' see series.lua
 --   EXPIRED                  the member is 'x' and an id. That notification has expired while it
 --                            was unread, and the backend must be told (expire.lua)
 --   REACHED                  the member is 's', an id, and what became of a message that was sent

@@ -33,7 +33,7 @@ var (
 	})
 	changesKey = keyschema.Declare(keyschema.Family{
 		Name: "user:{id}:changes", Type: keyschema.ZSet, Ends: keyschema.WithLog,
-		Doc:   "collapse keys, groups' actors, last events and fallbacks, outcomes of messages (`s`) and the status and host that they share (`d`), and what was removed or updated; members that begin with `1` or `u1` have a group's earlier fallbacks, last messages and urgencies, and the actors and kinds of events that it only counts",
+		Doc:   "collapse keys and the waits of their fallbacks (`w`), groups' actors, last events and fallbacks, outcomes of messages (`s`) and the status and host that they share (`d`), and what was removed or updated; members that begin with `1` or `u1` have a group's earlier fallbacks, last messages and urgencies, and the actors and kinds of events that it only counts",
 		Shows: keyschema.ReadBy("notifications"),
 	})
 	editsKey = keyschema.Declare(keyschema.Family{

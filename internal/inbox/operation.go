@@ -29,7 +29,7 @@ type operation struct {
 	message, action      string
 	deliveries, encoded  string
 	channel, step, value string
-	flow                 string
+	flow, series         string
 	planner, window      notify.ID
 	ended, passed        []notify.ID
 	outbox               Events // that has the key for the events below
@@ -129,6 +129,8 @@ func (op *operation) Value(name string) string {
 		return op.value
 	case "flow":
 		return op.flow
+	case "series":
+		return op.series
 	case "planner":
 		return idText(op.planner)
 	case "window":

@@ -75,17 +75,20 @@ func (b *Boxes) Notification(ctx context.Context, userID string, id notify.ID) (
 	if err != nil {
 		return n, false, redisx.Unavailable("notification", err)
 	}
+	n, found = parseNotification(id, v)
+	return n, found, nil
+}
+
+// parseNotification reads the reply of describe.lua.
+func parseNotification(id notify.ID, v []string) (n Notification, found bool) {
 	if len(v) < 6 {
-		return n, false, nil
+		return n, false
 	}
-	left, err := strconv.ParseInt(v[4], 10, 64)
-	if err != nil {
-		return n, false, redisx.Unavailable("notification", err)
-	}
+	left, _ := strconv.ParseInt(v[4], 10, 64) // describe.lua wrote it
 	n = Notification{JSON: v[0], Read: v[1] == "1", Archived: v[2] == "1", Seen: v[3] == "1", TTL: time.Duration(left) * time.Millisecond}
 	last, _ := notify.ParseID(v[5]) // describe.lua wrote it
 	n.addDetails(id, last, v[6:])
-	return n, true, nil
+	return n, true
 }
 
 // addDetails adds the devices and the deliveries, from the names and values that describe.lua returns.

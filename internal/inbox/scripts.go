@@ -23,7 +23,7 @@ type scripts struct {
 	action, reached, expire                   *redisx.Script
 	snapshot, stateEach, changes, get, follow *redisx.Script
 	trim, drop, replan                        *redisx.Script
-	progress, evict, events                   *redisx.Script
+	progress, evict, events, waits            *redisx.Script
 	tidyingSnapshot, tidyingStateEach         *redisx.Script
 }
 
@@ -39,7 +39,7 @@ var (
 		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), follow: Lua.Script("get", "follow.lua"),
 		progress: Lua.Script("reached", "progress.lua"), evict: Lua.Script("sweep", "evict.lua"),
 		events: Lua.Script("get", "events.lua"), trim: Lua.Script("sweep", "trim.lua"), replan: Lua.Script("sweep", "replan.lua"),
-		drop: Lua.Script("sweep", "drop.lua"),
+		drop: Lua.Script("sweep", "drop.lua"), waits: Lua.Script("get", "waits.lua"),
 	}
 	indexScript = Lua.Script("log", "index.lua")
 
@@ -52,7 +52,7 @@ func (b *Boxes) newScripts() scripts {
 	o := b.o
 	s, settings := defaultScripts, o.Settings()
 	settings["CLUSTERED"] = redisx.Clustered(b.rdb)
-	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow, &s.progress, &s.evict, &s.events, &s.trim, &s.drop, &s.replan} {
+	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow, &s.progress, &s.evict, &s.events, &s.trim, &s.drop, &s.replan, &s.waits} {
 		*script = b.FollowLimits(*script, settings)
 	}
 	maps.Copy(settings, tidies)

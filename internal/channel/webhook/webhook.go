@@ -261,7 +261,7 @@ func (s *Sender) Presence(ctx context.Context, userID string, online bool, n int
 func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	var wanted bool
 	var err error
-	if it.Body, wanted, err = s.current(ctx, it); err != nil {
+	if it, wanted, err = s.current(ctx, it); err != nil {
 		return outbox.Untried(err, time.Second)
 	} else if !wanted {
 		return outbox.Drop

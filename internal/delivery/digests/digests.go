@@ -20,6 +20,7 @@ import (
 
 	"herald/internal/inbox"
 	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/redis/redisx"
 )
 
@@ -131,11 +132,19 @@ func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane 
 	return s.joinFrom(ctx, w, 0, opener, m, group, lane, events)
 }
 
+// Add makes a notification a member of a window that may be sealed, unless it has joined a window before.
+func (s *Store) Add(ctx context.Context, w Window, m Member) error {
+	_, err := s.join(ctx, w, m, Group{}, Lane{})
+
+	return err
+}
+
 // joinFrom is join for a notification that leaves the window from, or 0.
 func (s *Store) joinFrom(ctx context.Context, w Window, from, opener notify.ID, m Member, group Group, lane Lane, events []notify.ID) (Timer, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	code, _, _ := strings.Cut(m.Code, " ")
+	code, _, _ = strings.Cut(code, via.SeriesMark)
 	f, urgency, _ := notify.ParseFallbackCode(code)
 	if lane.Length > 0 {
 		f.Digest = lane.Length
@@ -229,7 +238,7 @@ func (s *Store) FollowGroups(ctx context.Context, w Window, state State) error {
 		id, err := s.itemOf(ctx, w.UserID, key, m)
 		if id > m.ID {
 			state.Groups[key] = Member{id, m.Code}
-			_, err = s.join(ctx, w, state.Groups[key], Group{}, Lane{})
+			err = s.Add(ctx, w, state.Groups[key])
 		}
 		if err != nil {
 			return err

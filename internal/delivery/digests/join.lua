@@ -78,7 +78,8 @@ for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
 end
 local window = only ~= '' and only or call('HGET', windows, open)
 local closes = window and tonumber(call('HGET', windows, channel .. ' ' .. window) or '')
-local exists = events == '' and isStored(log, id) or (events ~= '' and call('XLEN', log) > 0) -- an event may have replaced the item
+local mayBeReplaced = events ~= '' or seriesIn(code) -- by a later event, or by a notification that continues its wait
+local exists = mayBeReplaced and call('XLEN', log) > 0 or isStored(log, id)
 if only ~= '' and not closes or not exists then
   return {}
 end

@@ -16,22 +16,26 @@ local STEP = 8
 
 local function itemIn(member) return string.match(member, '^%S+ %d+ (%d+)') end
 
+-- Returns the name of the series (inbox/series.go) in a member or a code, or nil. It follows via.SeriesMark.
+local function seriesIn(text) return string.match(text, '@w(%S+)') end
+
 local function isStored(log, id) return redis.call('XRANGE', log, id .. '-0', id .. '-0')[1] end
 
 -- Reports whether the member's group still has an event in the member's window, according to the group's record of its
--- events (inbox/owed.lua). While the Cluster slot is migrating, reading a missing key fails. The function then returns
--- true, so that the member is kept.
-local function hasEventInWindow(log, member)
+-- events (inbox/owed.lua), or whether the waits of the member's series name it. While the Cluster slot is migrating,
+-- reading a missing key fails. The function then returns true, so that the member is kept.
+local function isAwaited(log, member)
   local channel, window, origin = string.match(member, '^(%S+) (%d+) %d+ %S+ (%d+)$')
   -- This key need not be in KEYS, because it is in the same Cluster slot as the log.
   local changes = string.sub(log, 1, -#'log' - 1) .. 'changes'
-  local score = origin and redis.pcall('ZSCORE', changes, 'o' .. origin)
+  local series = seriesIn(member)
+  local score = (origin or series) and redis.pcall('ZSCORE', changes, origin and 'o' .. origin or 'w' .. series)
   if type(score) ~= 'string' then
     return type(score) == 'table'
   end
 
   local records = table.concat(redis.call('ZRANGEBYSCORE', changes, score, score))
-  return string.find(records, channel .. '@' .. window .. '%D') ~= nil
+  return string.find(records, series and ':' .. itemIn(member) or channel .. '@' .. window .. '%D') ~= nil
 end
 
 -- Returns the newest member before `id` in the window `name` that belongs to the given group, or nil if there is none.
@@ -53,7 +57,7 @@ end
 local function pruneOldest(members, windows, log, before)
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', members, '-inf', '(' .. before, 'LIMIT', '0', digits(STEP))) do
     local isWaiting = redis.call('HEXISTS', windows, string.match(member, '^%S+ %d+')) == 1
-    if isWaiting or isStored(log, itemIn(member)) or hasEventInWindow(log, member) then
+    if isWaiting or isStored(log, itemIn(member)) or isAwaited(log, member) then
       return
     end
 
@@ -95,7 +99,7 @@ local function pruneMembers(members, log, seed, previous)
   end
 
   for _, member in ipairs(gone) do
-    if not hasEventInWindow(log, member) then
+    if not isAwaited(log, member) then
       redis.call('ZREM', members, member)
     end
   end

@@ -24,6 +24,7 @@ type QueueEntry struct {
 	Reference string // identifies the notification (see broker.FallbackID)
 	Receiver  string // if set, this is a retry for only this device or browser
 	Grouped   bool   // the entry covers this notification and later events of its group
+	Series    string // the entry also covers the notifications that replace this one (series.go); optional
 	Resend    int64  // tells the resends of a notification apart; 0 if this is not a resend
 }
 
@@ -33,6 +34,7 @@ func ParseEntry(text string) (e QueueEntry, ok bool) {
 	code, rest, _ := strings.Cut(text, " ")
 	e.Reference, e.Receiver, _ = strings.Cut(rest, " ")
 
+	code, e.Series, _ = strings.Cut(code, via.SeriesMark)
 	code, resend, _ := strings.Cut(code, ResendMark)
 	e.Resend, _ = strconv.ParseInt(resend, 10, 64) // 0 if the entry is not a resend
 
@@ -50,6 +52,9 @@ func (e QueueEntry) Text() string {
 	}
 	if e.Resend != 0 {
 		code += ResendMark + strconv.FormatInt(e.Resend, 10)
+	}
+	if e.Series != "" {
+		code += via.SeriesMark + e.Series
 	}
 
 	return code + " " + e.Reference + " " + e.Receiver

@@ -22,6 +22,9 @@ type Item struct {
 
 	Event *inbox.GroupEvent // nil without a group
 
+	Series *inbox.Series // nil unless the notification is part of one
+	Waiter *Waiter       // set if the item is the message of a Series
+
 	// Complete means that a digest must show the notification's whole text and body, or else leave it to a further
 	// email. That is so for an email-only notification. It is also so for an email with "unless":"never" that waits in a
 	// digest for which its fallback has not asked.

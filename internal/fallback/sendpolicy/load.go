@@ -20,6 +20,7 @@ import (
 type Inbox interface {
 	Notification(ctx context.Context, userID string, id notify.ID) (n inbox.Notification, found bool, err error)
 	Group(ctx context.Context, userID string, id notify.ID) (*inbox.Group, error)
+	Series(ctx context.Context, userID, name string, id notify.ID) (*inbox.Series, error)
 	Retention() time.Duration
 }
 

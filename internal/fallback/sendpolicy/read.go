@@ -11,13 +11,18 @@ import (
 	"herald/internal/notify/via"
 )
 
-// EntryCandidates returns a queue entry's candidate for each of the given channels. g is the entry's group, or nil if
-// it has none.
+// EntryCandidates returns a queue entry's candidates for the given channels. There is one for each channel, except in a
+// series. g is the entry's group, or nil if it has none.
 func (s *FactLoader) EntryCandidates(ctx context.Context, scope DecisionScope, g *inbox.Group, channels ...via.Spec) (_ []*Candidate, err error) {
+	series, err := s.loadSeries(ctx, scope)
+	if series == nil {
+		scope.Entry.Series = ""
+	}
+
 	var n inbox.Notification
 	var found bool
 
-	if g == nil {
+	if err == nil && g == nil && series == nil {
 		n, found, err = s.Inbox.Notification(ctx, scope.UserID, scope.ID)
 	}
 	if err == nil && scope.Entry.Resend != 0 {
@@ -30,13 +35,17 @@ func (s *FactLoader) EntryCandidates(ctx context.Context, scope DecisionScope, g
 		return nil, err
 	}
 
-	candidates := make([]*Candidate, len(channels))
-	for i, channel := range channels {
+	var candidates []*Candidate
+	for _, channel := range channels {
 		scope.Channel = channel
-		if g != nil {
-			candidates[i] = scope.Grouped(g)
-		} else {
-			candidates[i] = scope.Single(n, found)
+
+		switch {
+		case series != nil:
+			candidates = append(candidates, scope.inSeries(series)...)
+		case g != nil:
+			candidates = append(candidates, scope.Grouped(g))
+		default:
+			candidates = append(candidates, scope.Single(n, found))
 		}
 	}
 
@@ -82,6 +91,25 @@ func (s *FactLoader) WindowCandidates(ctx context.Context, scope DecisionScope, 
 		scope.Trigger = WindowCloses
 		scope.Entry = entry
 		scope.ID = m.ID
+
+		series, err := s.loadSeries(ctx, scope)
+		if err != nil {
+			return nil, err
+		}
+
+		if series != nil {
+			for _, c := range scope.inSeries(series) {
+				// The members come newest first, and the first one that still waits does so for the whole series.
+				isWaiter := c.items[0].Waiter != nil
+				if !isWaiter || !origins[series.First] {
+					candidates = append(candidates, c)
+				}
+
+				origins[series.First] = origins[series.First] || isWaiter
+			}
+
+			continue
+		}
 
 		c, err := s.memberCandidate(ctx, scope, m.Origin())
 		switch {

@@ -55,7 +55,7 @@ func InGroup(frame string) bool {
 // Single returns the candidate for a notification that is not in a group.
 func (s DecisionScope) Single(n inbox.Notification, found bool) *Candidate {
 	unless := s.Entry.Unless
-	if s.Trigger == OutboxRetry {
+	if s.Trigger == OutboxRetry && s.Entry.Series == "" {
 		unless = StoredUnless(n, s.Channel.Name)
 	}
 

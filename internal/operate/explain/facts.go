@@ -32,6 +32,7 @@ type facts struct {
 	// Set by findPlans.
 	searched    map[notify.ID]bool
 	origins     map[notify.ID]notify.ID // of groups, by their planners
+	seriesFirst map[notify.ID]notify.ID // the first notification of each series, by its newest
 	planned     []delayed.Entry         // fallbacks that are still in the queue into which their publish has put them
 	forecasts   sendpolicy.Forecasts
 	searchedAll bool          // no older notification can have such a fallback

@@ -169,6 +169,13 @@ func (e *Explainer) replaced(ctx context.Context, a Answer, absent inbox.Absence
 	if err != nil {
 		return Answer{}, err
 	}
+	series, err := e.seriesOf(ctx, a.UserID, newer.JSON, a.ID)
+	if err != nil {
+		return Answer{}, err
+	}
+	if series != nil {
+		a = a.noting("Both have the same fallback, so a message that was still waiting kept its time, and has the newer text.")
+	}
 	switch frame := parseFrame(newer.JSON); {
 	case !found:
 		a = a.because(Replaced, "The newer notification %d with the same group or collapse key replaced it at %s, and is gone too.", absent.By, clock(absent.At))

@@ -73,6 +73,7 @@ func (e *Explainer) Written(ctx context.Context, userID string, id notify.ID) ma
 // ask returns what the nodes report about a user.
 func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 	f := &facts{userID: userID, searched: map[notify.ID]bool{}, origins: map[notify.ID]notify.ID{}, channels: map[string]channelFacts{}, registered: map[string]registered{}}
+	f.seriesFirst = map[notify.ID]notify.ID{}
 	f.choices = map[notify.Thing]*recipients.Choice{}
 	f.groupThings, f.groups = map[notify.ID]notify.Thing{}, map[notify.ID]*inbox.Group{}
 	f.lastGoneAt = map[notify.ID]time.Time{}

@@ -52,6 +52,15 @@ func (e *Explainer) findNewest(ctx context.Context, f *facts) error {
 			return err
 		}
 
+		series, err := e.seriesOf(ctx, f.userID, m.JSON, m.ID)
+		if err != nil {
+			return err
+		}
+
+		if series != nil {
+			f.seriesFirst[m.ID] = series.First
+		}
+
 		at, _ := notify.PublishedAt(m.JSON)
 		f.addPlanners(published, m.ID, at, group)
 	}
@@ -99,7 +108,8 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 	for id, at := range published {
 		if !f.searched[id] {
 			f.searched[id] = true
-			spans = append(spans, delayed.Span{From: at - before.Milliseconds(), To: at + after.Milliseconds()})
+			from := min(at, int64(cmp.Or(f.seriesFirst[id], id)))
+			spans = append(spans, delayed.Span{From: from - before.Milliseconds(), To: at + after.Milliseconds()})
 		}
 	}
 	if len(spans) == 0 && f.forecasts != nil {
@@ -128,13 +138,14 @@ func (e *Explainer) searchQueues(ctx context.Context, f *facts, spans []delayed.
 		entries, err := keys.In(lane).Find(ctx, e.Redis, f.userID, spans)
 		f.incomplete = f.incomplete || err != nil
 
-		for _, entry := range entries {
-			same := func(other delayed.Entry) bool { return other.Added == entry.Added && other.Text == entry.Text }
-			if !slices.ContainsFunc(f.planned, same) {
-				f.planned = append(f.planned, entry)
-			}
-		}
+		f.planned = append(f.planned, entries...)
 	}
+
+	compare := func(a, b delayed.Entry) int {
+		return cmp.Or(cmp.Compare(a.Added, b.Added), cmp.Compare(a.Text, b.Text))
+	}
+	slices.SortFunc(f.planned, compare)
+	f.planned = slices.CompactFunc(f.planned, func(a, b delayed.Entry) bool { return compare(a, b) == 0 })
 
 	f.searchTime += time.Since(began)
 }
@@ -143,7 +154,7 @@ func (e *Explainer) searchQueues(ctx context.Context, f *facts, spans []delayed.
 // that moves on between two reads is found twice. Its later stage is the one that counts, so the later stages are
 // passed to Forecast first.
 func (e *Explainer) forecast(ctx context.Context, f *facts) error {
-	planned, err := e.pendingEntries(ctx, f, f.planned, sendpolicy.EntryDue)
+	planned, err := e.pendingEntries(ctx, f, e.thinSeries(ctx, f, f.planned, sendpolicy.EntryDue), sendpolicy.EntryDue)
 	if err != nil {
 		return err
 	}
@@ -163,7 +174,7 @@ func (e *Explainer) forecast(ctx context.Context, f *facts) error {
 		return cmp.Or(cmp.Compare(a.Added, b.Added), cmp.Compare(a.Text, b.Text))
 	})
 
-	waiting, err := e.pendingEntries(ctx, f, entries, sendpolicy.EntryTurn)
+	waiting, err := e.pendingEntries(ctx, f, e.thinSeries(ctx, f, entries, sendpolicy.EntryTurn), sendpolicy.EntryTurn)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,8 @@
 -- collapseKey is as inbox.ScopedCollapseName returns it.
 
 --#include start.lua inbox/inbox.lua inbox/edits.lua inbox/changeset.lua inbox/tidy.lua inbox/remove.lua
---#settings CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK MAXLEN GROUP_MARK
+--#include series.lua if SERIES
+--#settings SERIES CLUSTERED SHARDED COLLAPSE WIDTH RETENTION SLACK MAXLEN GROUP_MARK
 --#fields user collapseKey?
 
 -- By log, what group.lua has just looked up: { collapseKey, box, old, entry }, where old is the id that had the
@@ -39,7 +40,7 @@ local function scopedName(n, entry)
   return string.match(n.collapseKey, '^[^"]*') .. (string.match(head, ',"workspace":(".-)","') or '')
 end
 
--- Removes the notification old in favor of id, if it is unread and has the same workspace.
+-- Removes the notification old in favor of id, if it is unread and has the same workspace. Returns old if so.
 local function removeUnread(n, id, old, known)
   local box = known.box or openInbox(n, SHARDED)
   local last = newest[n.log]
@@ -65,6 +66,7 @@ local function removeUnread(n, id, old, known)
   local unread, unseen = remove(box, old, entry, id)
   local quiet = n.quiet and ',"quiet":true' or ''
   tell(box, '{"type":"recall","id":' .. digits(old) .. quiet .. tail(id - 1, unread - coming, unseen - coming))
+  return old
 end
 
 -- Gives the collapse key to the notification that was stored as id, and removes the one that had it, if that
@@ -85,8 +87,9 @@ local function replaceOlder(n, id, known, keepsOlder)
   if old and keepsOlder then -- for WasSplit in digests/follow.go; it is forgotten as the older one's key would be
     redis.call('ZADD', n.changes, digits(COLLAPSE * WIDTH + old), 'k' .. n.collapseKey .. ' split')
   end
-  if old and old ~= id and not keepsOlder then
-    removeUnread(n, id, old, known)
+  local replaced = old and old ~= id and not keepsOlder and removeUnread(n, id, old, known)
+  if SERIES and n.series then
+    extendSeries(n, id, replaced)
   end
 
   local key = string.match(n.collapseKey, '^(.-)"')

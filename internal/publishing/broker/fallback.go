@@ -63,6 +63,10 @@ func codeOf(d *notify.Draft, step *notify.Fallback) string {
 		code = append(code, via.GroupMark...)
 	}
 
+	if series := d.Series(); series != "" {
+		return string(code) + via.SeriesMark + series
+	}
+
 	return string(code)
 }
 

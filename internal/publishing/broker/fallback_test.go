@@ -81,7 +81,7 @@ func fallbacksArePlanned(t *testing.T, rdb redis.UniversalClient) {
 	if again, err := b.PublishTickets(t.Context(), ticketed, []Ticket{ticket}); err != nil || !again[0].LeftOut {
 		t.Errorf("again %+v, %v", again, err)
 	}
-	want := []found{{"a", "1a10", first[0].ID}, {"b|1", "1a12", many[1].ID}, {"c", "1a10", later[0].ID}}
+	want := []found{{"a", "1a10@w" + notify.SeriesName("", "k"), first[0].ID}, {"b|1", "1a12", many[1].ID}, {"c", "1a10", later[0].ID}}
 	if b.shards.Only() != nil {
 		if got := due(t, b, len(want)); !slices.Equal(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)

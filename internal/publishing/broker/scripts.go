@@ -41,12 +41,13 @@ var (
 	copiesScript  = lua.Script("publish", "copies.lua")
 
 	// To be printed and linted.
-	_ = publishScript.Variant("all", redisx.Settings{"LIMITED": true, "TTLS": true, "FALLBACKS": true, "LATER_STEPS": true, "COLLAPSES": true, "GROUPS": true, "THINGS": true, "WORKSPACES": true, "SHARDED": true, "CLUSTERED": true})
+	_ = publishScript.Variant("all", redisx.Settings{"LIMITED": true, "TTLS": true, "FALLBACKS": true, "LATER_STEPS": true, "COLLAPSES": true, "SERIES": true, "GROUPS": true, "THINGS": true, "WORKSPACES": true, "SHARDED": true, "CLUSTERED": true})
 )
 
 // features are the optional parts of those scripts. A call's script has only those that its requests need.
 type features struct {
 	limited, ttls, fallbacks, laterSteps, collapses, groups, things, workspaces bool
+	series                                                                      bool
 	sharded                                                                     bool // notifications may be announced on the users' sharded channels
 }
 
@@ -58,6 +59,7 @@ func (f *features) add(r *request) {
 		f.fallbacks = f.fallbacks || planned(d)
 		f.laterSteps = f.laterSteps || stepOf(d, 1) != nil
 		f.collapses = f.collapses || d.CollapseKey != "" || d.Group != nil
+		f.series = f.series || d.Series() != ""
 		f.groups = f.groups || d.Group != nil
 		f.things = f.things || d.About != ""
 		f.workspaces = f.workspaces || d.Workspace != ""
@@ -67,7 +69,7 @@ func (f *features) add(r *request) {
 func (f features) settings() redisx.Settings {
 	return redisx.Settings{
 		"LIMITED": f.limited, "TTLS": f.ttls, "FALLBACKS": f.fallbacks, "COLLAPSES": f.collapses, "GROUPS": f.groups, "THINGS": f.things,
-		"LATER_STEPS": f.laterSteps, "WORKSPACES": f.workspaces, "SHARDED": f.sharded,
+		"LATER_STEPS": f.laterSteps, "WORKSPACES": f.workspaces, "SHARDED": f.sharded, "SERIES": f.series,
 	}
 }
 

@@ -31,7 +31,7 @@ func TestIntegrationRedisCompilesEveryFormOfEveryScript(t *testing.T) {
 		for job, script := range []*redisx.Script{publishScript, manyScript, ticketsScript, copiesScript} {
 			for bits := range 1 << 6 {
 				on := func(bit int) bool { return bits>>bit&1 == 1 }
-				f := features{limited: on(0), ttls: on(1), fallbacks: on(2), collapses: on(3), groups: on(4), sharded: on(5)}
+				f := features{limited: on(0), ttls: on(1), fallbacks: on(2), collapses: on(3), groups: on(4), sharded: on(5), series: on(2) && on(3)}
 				if f.groups && !f.collapses || f.limited && (clustered || script == ticketsScript || script == copiesScript) {
 					continue // no call has these
 				}

@@ -147,6 +147,13 @@ func (n row) Value(name string) string {
 		return d.UserID
 	case "editable":
 		return redisx.Flag(d.About != "" && strings.HasSuffix(r.guards[n.i].key, "}:scheduled"))
+	case "series":
+		return d.Series()
+	case "signature":
+		if d.Series() == "" {
+			return ""
+		}
+		return d.Fallback.Signature()
 	case "collapseKey":
 		return inbox.ScopedCollapseName(d)
 	}
