@@ -1733,7 +1733,7 @@ paths:
         app. It works like `POST /inbox/read`, with two differences:
 
         - Receipts show `backend` as the device that read the notifications.
-        - If you have set `HERALD_WAIT_REPLICAS`, this request waits for the replicas. A user's own
+        - If Redis has replicas, this request waits for them (`HERALD_WAIT_REPLICAS`). A user's own
           requests don't.
       security:
         - apiKey: [publish]
@@ -5827,6 +5827,15 @@ paths:
                         format: int64
                         description: The number of warnings that `/health/redis` lists.
                       sickShards: { $ref: '#/components/schemas/SickShards' }
+                  writes:
+                    enum: [protected, unprotected]
+                    description: |
+                      Whether requests wait for a Redis replica, so that a failover cannot lose their
+                      changes. It is absent with `HERALD_WAIT_REPLICAS=0`, with `HERALD_DATA` and with
+                      the embedded Redis. The node stays ready in both states.
+                  writesCause:
+                    type: string
+                    description: Why requests wait for no replica. It is present while `writes` is `unprotected`.
                   sessionRedis:
                     enum: [ok, unavailable]
                     description: |
@@ -7806,7 +7815,7 @@ components:
         | `unavailable` | Redis isn't responding or can't store data, or the request to `HERALD_AUTH_URL` has failed. |
         | `overloaded` | The node has too many requests or connections. `Retry-After` grows with the load. |
         | `draining` | The node is shutting down. |
-        | `unconfirmed` | You have set `HERALD_WAIT_REPLICAS`, and too few replicas confirmed the change in time. The change may have taken effect, so retry it. |
+        | `unconfirmed` | Too few Redis replicas confirmed the change in time (`HERALD_WAIT_REPLICAS`). The change may have taken effect, so retry it. |
 
         See [failure behavior](reference/failure-behavior.md) for how to retry safely.
 
@@ -7817,7 +7826,7 @@ components:
         - A request is `overloaded` if it would have to queue for more than 150 milliseconds, or has
           already queued for 300 milliseconds. A request for several users waits for up to 3
           seconds.
-        - With `HERALD_WAIT_REPLICAS`, requests wait for the replicas together, and can queue longer
+        - Requests that wait for Redis's replicas do so together, and can queue longer
           by twice `HERALD_WAIT_TIMEOUT`.
         - If Redis stores a notification but rejects the `PUBLISH` command that passes it on, the
           response is a 200 in which `nodes` is 0. Clients get the notification when they resume, or

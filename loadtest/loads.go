@@ -149,6 +149,7 @@ var loads = []load{
 	{"log", "the gateway logs each request", publishing(scenario.Traffic{}, target.Setup{RequestLog: true})},
 	{"ack", "an ack for each notification", publishing(scenario.Traffic{Ack: true}, target.Setup{})},
 	{"keyed", "an Idempotency-Key on each request, with Idempotency-Unique as the SDKs send it", publishing(keyed, target.Setup{})},
+	{"replica", "keyed publishes on a Redis with one replica; \"pair\" runs the old gateway with --wait-replicas=0", publishing(keyed, target.Setup{Replica: true})},
 	{"cluster", "a Redis Cluster of three shards, whose CPU time is summed", publishing(scenario.Traffic{}, cluster)},
 	{"cluster-keyed", "the same with an Idempotency-Key", publishing(keyed, cluster)},
 	{"collapse", "each notification replaces the previous one by its collapseKey", publishing(scenario.Traffic{Collapse: true}, target.Setup{})},
@@ -201,6 +202,9 @@ var loads = []load{
 
 // addsTo names the load that differs from a load by one feature, so that "pair" can show its cost.
 var addsTo = map[string]string{"preferences": "normal", "ack": "plain", "keyed": "plain", "collapse": "plain", "mark": "ack", "fallback": "ack", "cluster-keyed": "cluster"}
+
+// oldFlags has the flags that "pair" gives only to the old gateway, by load.
+var oldFlags = map[string][]string{"replica": {"--wait-replicas=0"}}
 
 // loadNames returns the names of the loads, separated by commas.
 func loadNames() string {

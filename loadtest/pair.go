@@ -74,12 +74,14 @@ func (c pairCmd) measure(ctx context.Context, pr *progress) (all []paired, err e
 		if err := flags.check(); err != nil {
 			return nil, err
 		}
-		m := &measurement{name, p.spec, ownGateway}
-		m.Confine = c.Confine
+		specs := [2]spec{p.spec, p.spec}
+		specs[0].setup.Flags = slices.Concat(p.setup.Flags, oldFlags[name])
 		var runs [2][]*measure.Run
 		for i := range 2 * flags.Runs {
 			round, side := i/2, (i+i/2)%2 // the rounds begin with each in turn
 			pr.of("%s, round %d of %d, %s", name, round+1, flags.Runs, sides[side])
+			m := &measurement{name, specs[side], ownGateway}
+			m.Confine = c.Confine
 			run, _, err := m.one(ctx, pr, &builders[side], flags.Options)
 			if err != nil {
 				return nil, fmt.Errorf("%s, the %s gateway: %w", name, sides[side], err)

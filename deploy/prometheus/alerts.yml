@@ -61,6 +61,16 @@ groups:
           description: >-
             The `check` label names the check that failed, and `/health/redis` tells you what to do.
 
+      - alert: HeraldWritesUnprotected
+        expr: herald_redis_unprotected_primaries > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A failover of Redis could lose accepted writes
+          description: >-
+            A primary has no replica that keeps up, and `writesCause` in `/health` tells you why.
+            Repair the replica. If you have removed it for good, restart the gateways.
+
       - alert: HeraldRedisDataLost
         # The second part covers a loss before the first scrape of a gateway.
         expr: >-

@@ -8,6 +8,7 @@ tests:
       - {series: 'herald_ready', values: 1+0x120}
       - {series: 'herald_redis_up', values: 1+0x120}
       - {series: 'herald_sick_shards', values: 0+0x120}
+      - {series: 'herald_redis_unprotected_primaries', values: 0+0x117 1+0x2}
       - {series: 'herald_redis_finding{check="memory"}', values: 0+0x120}
       - {series: 'herald_redis_finding{check="policy"}', values: 1+0x120}
       - {series: 'herald_http_refused_total{status="401"}', values: 0+600x120}
@@ -58,6 +59,7 @@ tests:
       - {series: 'herald_ready', values: 0+0x120}
       - {series: 'herald_redis_up', values: 0+0x120}
       - {series: 'herald_sick_shards', values: 1+0x120}
+      - {series: 'herald_redis_unprotected_primaries', values: 1+0x120}
       - {series: 'herald_redis_finding{check="memory"}', values: 2+0x120}
       - {series: 'herald_redis_finding{check="policy"}', values: 3+0x120}
       - {series: 'herald_http_refused_total{status="401"}', values: 0+600x120}
@@ -112,6 +114,7 @@ tests:
           - {labels: '{alertname="HeraldRedisDown"}', value: 1}
           - {labels: '{alertname="HeraldRedisShardDown"}', value: 1}
           - {labels: '{alertname="HeraldRedisUnsafe"}', value: 1}
+          - {labels: '{alertname="HeraldWritesUnprotected"}', value: 1}
           - {labels: '{alertname="HeraldRedisDataLost"}', value: 1}
           - {labels: '{alertname="HeraldRedisEvicts"}', value: 1}
           - {labels: '{alertname="HeraldErrors"}', value: 1}

@@ -168,7 +168,7 @@ func TestAFullRedisTakesNoPartOfAnAction(t *testing.T) {
 func TestAnActionWaitsForReplicas(t *testing.T) {
 	t.Parallel()
 	primary, replicas := redistest.StartReplicated(t, 1)
-	plain := apptest.Start(t, "REDIS_URL="+primary.URL())
+	plain := apptest.Start(t, "REDIS_URL="+primary.URL(), "HERALD_WAIT_REPLICAS=0")
 	waiting := apptest.Start(t, "REDIS_URL="+primary.URL(), "HERALD_WAIT_REPLICAS=1")
 	id := publishActions(t, plain)
 	replicas[0].Stop()

@@ -57,6 +57,7 @@ func (c *Config) list(more []Feature) []Feature {
 		FeatureFunc(troubleReporter),
 		capacityWatch{},
 		FeatureFunc(sampler),
+		FeatureFunc(replicaWatch),
 		storage{},
 		FeatureFunc(lossWatch),
 		FeatureFunc(explainer),

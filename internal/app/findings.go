@@ -74,7 +74,7 @@ func (c *Config) KeysFinding() redisinfo.Finding {
 func (c *Config) Circumstances() redisinfo.Circumstances {
 	return redisinfo.Circumstances{
 		Budget:          c.RedisTimeout,
-		WaitReplicas:    c.WaitReplicas,
+		WaitReplicas:    c.ReplicaCount(),
 		ForeignSessions: c.sharesRedisWithSessions(),
 		SettingsFile:    c.RedisSettingsFile(),
 	}

@@ -46,7 +46,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		States:    g.shared,
 		LazyIndex: g.alone(), StoredFallback: g.flows.Count,
 		LogLength: g.retention().Length, LogRetention: g.retention().Duration, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
-		WaitReplicas: cfg.WaitReplicas, WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),
+		WaitReplicas: cfg.ReplicaCount(), WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),
 		ReadEvents: g.scriptEvents(webhook.Read), ExpiryEvents: g.scriptEvents(webhook.Expired), Turn: g.members.Turn,
 		ActionEvents: g.scriptEvents(webhook.Action),
 		IsHere:       func(userID string) bool { return g.hub.Connections(userID) > 0 },

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -37,11 +38,13 @@ type redisSettings struct {
 	RedisTimeout          time.Duration `default:"300ms" help:"Sets how long the gateway waits for one call to Redis. Opening a connection can take five times as long. Calls for rate limits get half of this time, and calls for caches get a third."`
 
 	KeyPrefix    string        `placeholder:"TEXT" help:"Adds a prefix, such as \"herald:\", to all of Herald's Redis keys and channels, so that Herald can share a Redis with other programs or deployments."`
-	WaitReplicas int           `placeholder:"N" default:"0" help:"Sets how many Redis replicas must confirm a new notification, a session, an update or a deletion before the gateway responds. Use it so that a failover does not lose what the gateway has accepted. By default, the gateway does not wait."`
+	WaitReplicas string        `placeholder:"N|auto" default:"auto" help:"Sets how many Redis replicas must confirm a new notification, a session, an update or a deletion before the gateway responds, so that a failover does not lose it. With \"auto\", the gateway waits for one replica while the primary has one that keeps up. With a number it always waits for that many, and with 0 it never waits."`
 	WaitTimeout  time.Duration `default:"250ms" help:"Sets how long the gateway waits for the replicas of HERALD_WAIT_REPLICAS. If they have not confirmed by then, the request gets a 503 response."`
 	Strict       bool          `placeholder:"on|off" help:"Decides whether the gateway refuses to start on a Redis that will lose data. By default, a public gateway refuses the embedded Redis, a Redis that evicts data at its \"maxmemory\", and one with neither an append-only file nor a replica. Once a Redis has passed this check, later starts only log a warning. With \"off\", the gateway starts on any Redis. With \"on\", it also refuses a \"maxmemory-policy\" that evicts data at every start, even if the gateway is not public."`
 
 	redis redisx.Topology // zero if embedded, and with HERALD_DATA until ReachData
+
+	replicaCount int
 }
 
 // Checks implements Checker.
@@ -76,14 +79,29 @@ func parseRedis(c *Config) (err error) {
 }
 
 func waitReplicas(c *Config) error {
-	if c.WaitReplicas > 0 && c.embedded {
-		return errors.New("the embedded Redis has no replicas")
+	if c.WaitReplicas == "auto" {
+		if !c.embedded && c.Data == "" {
+			c.replicaCount = redisx.AutoReplicas
+		}
+		return nil
 	}
-	if c.WaitReplicas > 0 && c.Data != "" {
+
+	var err error
+	c.replicaCount, err = strconv.Atoi(c.WaitReplicas)
+
+	switch {
+	case err != nil:
+		return errors.New(`must be a number or "auto"`)
+	case c.replicaCount > 0 && c.embedded:
+		return errors.New("the embedded Redis has no replicas")
+	case c.replicaCount > 0 && c.Data != "":
 		return errors.New("the Redis of HERALD_DATA has no replicas")
 	}
-	return config.AtLeast(int64(c.WaitReplicas), 0)
+	return config.AtLeast(int64(c.replicaCount), 0)
 }
+
+// ReplicaCount returns how many replicas a write waits for, or redisx.AutoReplicas. Call it after Check.
+func (c *Config) ReplicaCount() int { return c.replicaCount }
 
 // Module implements Feature.
 func (s *redisSettings) Module(g *Gateway) (module.Module, error) {
@@ -131,11 +149,14 @@ func sampler(g *Gateway) module.Module {
 		advise = machine.AdviseForData
 	}
 	g.sampler = redisinfo.NewSampler(g.commands, redisinfo.Options{
-		Budget: g.budget, Subscriber: g.subscriber(), WaitReplicas: g.cfg.WaitReplicas, Embedded: g.cfg.embedded,
+		Budget: g.budget, Subscriber: g.subscriber(), WaitReplicas: g.cfg.ReplicaCount(), Embedded: g.cfg.embedded,
 		Caches: g.lookups, Log: g.log, Sampled: g.notePassed, Advise: advise, SettingsFile: g.cfg.RedisSettingsFile(), ForeignSessions: g.cfg.sharesRedisWithSessions(),
 	})
 	return api.Redis(g.sampler, g.broker)
 }
+
+// replicaWatch finds out which primaries have a replica that writes can wait for.
+func replicaWatch(g *Gateway) module.Module { return api.Replicas(g.broker.Replicas()) }
 
 // topology parses the URL and adds the credentials of the other settings.
 func (s redisSettings) topology() (redisx.Topology, error) {

@@ -8,11 +8,7 @@ import (
 
 // topicMembers stores the members of topics.
 func topicMembers(g *Gateway) module.Module {
-	o := topics.Options{Keys: g.keys, Budget: g.budget}
-	if g.broker.WaitsForReplicas() {
-		o.AwaitReplicas = g.broker.AwaitReplicas
-	}
-	g.topics = topics.New(g.commands, o)
+	g.topics = topics.New(g.commands, topics.Options{Keys: g.keys, Budget: g.budget, AwaitReplicas: g.broker.AwaitReplicas})
 
 	return api.Topics(api.TopicsDeps{
 		Store:      g.topics,

@@ -22,11 +22,14 @@ import (
 // A response that says that something is gone waits too: an earlier attempt may have removed it on the
 // primary alone.
 func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
-	if !waitsForReplicas(r) || !s.Broker.WaitsForReplicas() {
+	if !waitsForReplicas(r) {
 		return handle
 	}
 	return func(c *fiber.Ctx) error {
 		err := handle(c)
+		if !s.Broker.WaitsForReplicas() {
+			return err
+		}
 		if err != nil && translate(err).status != fiber.StatusNotFound && (r.gone == nil || !r.gone(c, err)) {
 			return err
 		}

@@ -21,6 +21,29 @@ func (s *Server) startRedis(ctx context.Context, flags ...string) (err error) {
 	return err
 }
 
+// startReplicated starts a Redis with one replica for the server, and waits until the replica confirms writes.
+func (s *Server) startReplicated(ctx context.Context, flags []string) error {
+	flags = append([]string{"--repl-diskless-sync-delay", "0"}, flags...)
+	if err := s.startRedis(ctx, flags...); err != nil {
+		return err
+	}
+
+	host, port, _ := net.SplitHostPort(s.Redis)
+	_, replica, err := s.redisServer(ctx, append(flags, "--replicaof", host, port)...)
+	if err != nil {
+		return err
+	}
+
+	return replica.await(ctx, func() bool {
+		_, _ = command(ctx, s.Redis, "flushall") // a write to confirm
+		info, _ := command(ctx, s.Redis, "info", "replication")
+
+		return confirmingReplica.MatchString(info)
+	})
+}
+
+var confirmingReplica = regexp.MustCompile(`state=online,offset=[1-9]`)
+
 // redisServer starts a Redis without persistence, which s closes and measures.
 func (s *Server) redisServer(ctx context.Context, args ...string) (addr string, _ *process, err error) {
 	program, err := lookPath("redis-server")

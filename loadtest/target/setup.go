@@ -28,6 +28,7 @@ import (
 type Setup struct {
 	Nodes      int      // gateways that share sockets and publishers evenly
 	Shards     int      // primaries of a Redis Cluster; 0: no cluster
+	Replica    bool     // the one Redis server has a replica
 	Embedded   bool     // the gateway's embedded Redis
 	Data       bool     // one gateway with --data, for Server.Disk
 	TLS        bool     // the gateways terminate TLS themselves
@@ -165,6 +166,8 @@ func (u Setup) prepare(ctx context.Context, s *Server) (flags []string, err erro
 		err = s.prepareDisk(ctx, dir)
 	case u.Shards > 0:
 		err = s.startCluster(ctx, u.Shards, u.RedisFlags)
+	case u.Replica:
+		err = s.startReplicated(ctx, u.RedisFlags)
 	case !u.Embedded:
 		err = s.startRedis(ctx, u.RedisFlags...)
 	}

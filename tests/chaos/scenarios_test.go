@@ -135,7 +135,7 @@ var essentialScenarios = []scenario{
 			r.blackhole(faultproxy.ToClient, r.lasting(time.Second, 6*time.Second))
 		},
 	},
-	// With HERALD_WAIT_REPLICAS, a failover loses nothing.
+	// With HERALD_WAIT_REPLICAS=1, a failover loses nothing.
 	{
 		name: "Sentinels replace the primary", topology: redistest.WithSentinels, redis: durable, keyless: someKeyless, promise: failsOver,
 		faults: func(r *run) {

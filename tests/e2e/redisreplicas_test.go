@@ -24,7 +24,7 @@ func whenConfirmed(t *testing.T, request func() gatewaytest.Answer) (a gatewayte
 func TestChangesWaitForReplicas(t *testing.T) {
 	t.Parallel()
 	primary, replicas := redistest.StartReplicated(t, 1)
-	plain := gatewaytest.Start(t, gatewaytest.Settings(primary.URL(), patientWithRedis)...)
+	plain := gatewaytest.Start(t, gatewaytest.Settings(primary.URL(), patientWithRedis, "HERALD_WAIT_REPLICAS=0")...)
 	g := gatewaytest.Start(t, gatewaytest.Settings(primary.URL(), patientWithRedis, "HERALD_WAIT_REPLICAS=1", "HERALD_WAIT_TIMEOUT=20ms")...)
 	own, revoked, changed := plain.CreateSession("alice"), plain.CreateSession("alice"), plain.CreateSession("alice")
 	plain.CreateSession("bob")

@@ -47,9 +47,9 @@ func OpenBackup(cfg *app.Config, progress func(backup.Progress)) (*Backup, error
 	o := backup.Options{Keys: cfg.Keyspace(), Budget: max(cfg.RedisTimeout, backupBudget), Progress: progress}
 	c := cfg.RedisConnector(o.Budget)
 	rdb := c.Client()
-	if cfg.WaitReplicas > 0 {
+	if cfg.ReplicaCount() != 0 {
 		// Replicas lag during an import, so they get as long as any round trip.
-		o.AwaitReplicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: cfg.WaitReplicas, Timeout: max(cfg.WaitTimeout, o.Budget), Budget: o.Budget, Keys: o.Keys}).Await
+		o.AwaitReplicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: cfg.ReplicaCount(), Timeout: max(cfg.WaitTimeout, o.Budget), Budget: o.Budget, Keys: o.Keys}).Await
 	}
 
 	b := &Backup{cfg: cfg, rdb: rdb, close: func() { _ = rdb.Close(); c.Close() }}

@@ -40,16 +40,13 @@ func weigh(drafts []notify.Draft) (weight int) {
 
 // newBatches returns the queue of a shard. An item is what one job has for that server.
 func (s *shard) newBatches() redisx.Group[[]*request] {
-	o := &s.b.o
-	wait, ideal := o.Budget, idealBatch
+	ideal := idealBatch
 	if redisx.Clustered(s.b.rdb) {
 		ideal = 0 // each request has its own run of the script, so waiting for others saves little
 	}
-	if o.WaitReplicas > 0 {
-		wait += 2 * o.WaitTimeout // the batch before may take that long, and the Group allows half
-	}
 	return redisx.Group[[]*request]{
-		MaxItems: maxBatch, MaxWeight: maxBatch * leastWeight, MaxWait: wait, Ideal: ideal, Patient: true, Send: s.publishBatch,
+		MaxItems: maxBatch, MaxWeight: maxBatch * leastWeight, MaxWait: s.b.o.Budget, Blocked: s.replication.Delay,
+		Ideal: ideal, Patient: true, Send: s.publishBatch,
 		Weight: func(requests []*request) (weight int) {
 			for _, r := range requests {
 				weight += r.weight

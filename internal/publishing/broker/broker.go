@@ -48,7 +48,7 @@ type Options struct {
 	LogRetention   time.Duration  // how long they are kept; default 7 days
 	Budget         time.Duration  // the longest a call to Redis may take; default 400 ms. Writes wait redisx.AnswerTime longer for their answers
 	IdempotencyTTL time.Duration  // how long an idempotency key is kept; default 24 h
-	WaitReplicas   int            // replicas that must have a publish before it is acknowledged; default none
+	WaitReplicas   int            // replicas that must have a publish before it is acknowledged, or redisx.AutoReplicas; default none
 	WaitTimeout    time.Duration  // how long they may take, beside Budget; default 250 ms
 	Admit          string         // Lua that defines admit(key, n, clock), for Job.AdmitKey; see limit.lua. Not used on a Redis Cluster. Default: everything is admitted
 	CanaryEvery    time.Duration  // between canaries; default 1 s. A subscription that has not heard one for twice this, or for this and Budget, is renewed
@@ -140,7 +140,7 @@ func New(rdb redisx.Commands, o Options) *Broker {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	b := &Broker{rdb: rdb, o: o, fallbacks: Fallbacks(o.Keys), keys: inbox.Keys{Keyspace: o.Keys}}
-	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys})
+	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys, Log: o.Log})
 	b.preferences = recipients.NewStore(rdb, o.Keys, o.Budget)
 	b.shards = redisx.NewShards(rdb, b.newShard)
 	b.bus = b.newBus()

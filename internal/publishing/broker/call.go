@@ -89,7 +89,7 @@ func (c *call) prepare(ctx context.Context, a attempt) {
 }
 
 // waits reports whether replicas must confirm one of the call's requests.
-func (c *call) waits() bool { return c.b.o.WaitReplicas > 0 && c.requests[0].waits() }
+func (c *call) waits() bool { return c.requests[0].waits() }
 
 // waits reports whether the request depends on replicas. One with tickets does not: a replica that lacks
 // its publish still has the ticket.

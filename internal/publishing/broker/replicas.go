@@ -6,15 +6,15 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// WaitsForReplicas reports whether Options.WaitReplicas is set.
-func (b *Broker) WaitsForReplicas() bool { return b.o.WaitReplicas > 0 }
+// Replicas returns what decides whether this node's writes wait for replicas. With redisx.AutoReplicas, call its Run.
+func (b *Broker) Replicas() *redisx.Replicas { return b.replicas }
 
-// AwaitReplicas returns when Options.WaitReplicas replicas have everything that any client has written
+// WaitsForReplicas reports whether writes may have to wait for replicas. That can change at any time.
+func (b *Broker) WaitsForReplicas() bool { return b.replicas.Delay() > 0 }
+
+// AwaitReplicas returns when the replicas have everything that any client has written
 // before the call; on a Redis Cluster, everything in those slots. It fails with ErrUnconfirmed
 // if they take longer than Options.WaitTimeout. Publish waits by itself.
 func (b *Broker) AwaitReplicas(ctx context.Context, slots redisx.SlotRange) error {
-	if !b.WaitsForReplicas() {
-		return nil
-	}
 	return b.replicas.Await(ctx, slots)
 }

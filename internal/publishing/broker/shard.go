@@ -22,6 +22,8 @@ type shard struct {
 	rdb   redisx.Commands // of this server alone
 	clock *redisx.Clock   // of the deadlines that the scripts check
 
+	replication *redisx.Replication // static
+
 	silence  redisx.Silence
 	batches  redisx.Group[[]*request]
 	bulk     *semaphore.Weighted    // of jobs with several drafts
@@ -33,6 +35,7 @@ type shard struct {
 func (b *Broker) newShard(server redisx.Commands) *shard {
 	s := &shard{b: b, rdb: server, clock: redisx.NewClock(), bulk: semaphore.NewWeighted(bulkWeight)}
 	s.watched = pubsub.NewServer(server, s.clock, &s.silence)
+	s.replication = b.replicas.Of(server)
 	s.batches = s.newBatches()
 	s.bindings = redisx.Group[*binding]{MaxItems: maxBatch, Send: s.bindAll}
 	return s
@@ -108,7 +111,7 @@ func (s *shard) failure(err error) error {
 func (s *shard) send(calls []*call, until time.Time) {
 	patience, waits := redisx.AnswerTime, slices.ContainsFunc(calls, (*call).waits)
 	if waits {
-		patience += s.b.o.WaitTimeout
+		patience += s.replication.Delay()
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), until.Add(patience))
 	defer cancel()
@@ -154,20 +157,23 @@ func unanswered(calls []*call) error {
 
 // roundTrip sends the commands of calls and reads the replies.
 func (s *shard) roundTrip(ctx context.Context, calls []*call, a attempt) {
-	sent, cmds := time.Now(), make([]*redis.Cmd, len(calls), len(calls)+1)
+	sent, cmds := time.Now(), make([]*redis.Cmd, len(calls))
 	for i, c := range calls {
 		if cmds[i] = c.cmd; c.sent.IsZero() {
 			c.sent = sent
 		}
 	}
-	if a.waits { // on the same connection, because WAIT counts who has its writes
-		cmds = append(cmds, redis.NewCmd(ctx, "WAIT", s.b.o.WaitReplicas, s.b.o.WaitTimeout.Milliseconds()))
+
+	var unconfirmed error
+	if a.waits {
+		unconfirmed = s.replication.Write(ctx, cmds)
+	} else {
+		redisx.RoundTrip(ctx, s.rdb, cmds)
 	}
-	redisx.RoundTrip(ctx, s.rdb, cmds)
+
 	for _, c := range calls {
-		if c.read(s.clock, sent); a.waits {
-			c.unconfirmed = redisx.Confirmed(cmds[len(calls)], s.b.o.WaitReplicas)
-		}
+		c.read(s.clock, sent)
+		c.unconfirmed = unconfirmed
 	}
 }
 

@@ -32,6 +32,8 @@ type Fence struct {
 
 	// Resumed is optional. Add sets it to true if it returns what an earlier attempt has scheduled.
 	Resumed *bool
+
+	oneScript bool // set by Add: add.lua does everything for the request
 }
 
 func (f Fence) noteResumed() {
@@ -55,7 +57,11 @@ type Placed struct {
 // On a Redis Cluster, if a node or a part of the cluster fails during a call without a Fence,
 // the items of some users may be scheduled and those of others not.
 func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, error) {
-	if f.Key != "" && !s.inOneScript(f, "") {
+	// add.lua cannot wait for a commit or for replicas before the entries count. And if its reply is lost, only a
+	// record can tell what it has done.
+	f.oneScript = f.Key != "" && !s.clustered && s.o.Replicas.Delay() == 0
+
+	if f.Key != "" && !f.oneScript {
 		users := make([]string, len(items))
 		for i := range items {
 			users[i] = items[i].Draft.UserID
@@ -68,12 +74,6 @@ func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, e
 	}
 
 	return s.add(ctx, items, f, "")
-}
-
-// inOneScript reports whether add.lua can do everything for a request. It cannot wait for a commit or for replicas
-// before the entries count. And if its reply is lost, only a record can tell what it has done.
-func (s *Scheduler) inOneScript(f Fence, commit string) bool {
-	return f.Key != "" && commit == "" && !s.clustered && s.o.WaitReplicas == 0
 }
 
 // errLate means that Redis was reached after the deadline, and did nothing.
@@ -150,23 +150,20 @@ func (s *Scheduler) try(ctx context.Context, a *adding, f Fence, commit string) 
 	if d, ok := ctx.Deadline(); ok && d.Before(until) {
 		until = d
 	}
-	patience := redisx.AnswerTime
-	if s.o.WaitReplicas > 0 {
-		patience += s.o.WaitTimeout
-	}
+	patience := redisx.AnswerTime + s.o.Replicas.Delay()
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), until.Add(patience))
 	defer cancel()
 	if err := s.clock.Ask(ctx, s.rdb); err != nil {
 		return nil, redisx.Unavailable("schedule", err)
 	}
 	deadline, _ := s.clock.At(until)
-	if s.inOneScript(f, commit) {
+	if f.oneScript {
 		return s.addAtOnce(ctx, a, f, deadline)
 	}
 
 	if f.Key != "" {
 		ids, err := s.record(ctx, f, nil, deadline)
-		if len(ids) > 0 && s.o.WaitReplicas > 0 { // perhaps no replica has the record, and so that attempt failed
+		if len(ids) > 0 && s.o.Replicas.Delay() > 0 { // perhaps no replica has the record, and so that attempt failed
 			ids, err = s.record(ctx, f, ids, deadline)
 		}
 		if err != nil {

@@ -2,11 +2,8 @@ package schedule
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"herald/internal/redis/redisx"
 )
@@ -37,17 +34,11 @@ func (s *Scheduler) together(keys []string) (groups [][]int) {
 }
 
 // eval runs a script for each call, and learns Redis's time from the answers. If it is durable, it
-// fails unless Options.WaitReplicas replicas have what the scripts, and on a single server those
-// before them, wrote.
+// fails unless Options.Replicas have what the scripts, and on a single server those before them, wrote.
 func (s *Scheduler) eval(ctx context.Context, script *redisx.Script, calls []redisx.Call, durable bool) []verdict {
 	sent := time.Now()
-	var answers []*redis.Cmd
-	var wait error
-	if s.o.WaitReplicas == 0 || !durable {
-		answers = redisx.RunEach(ctx, s.rdb, script.Script, calls)
-	} else {
-		answers, wait = s.evalAndWait(ctx, script, calls)
-	}
+	answers := redisx.RunEach(ctx, s.rdb, script.Script, calls)
+	var written []string
 	verdicts := make([]verdict, len(calls))
 	for i, cmd := range answers {
 		v, err := cmd.StringSlice()
@@ -57,36 +48,27 @@ func (s *Scheduler) eval(ctx context.Context, script *redisx.Script, calls []red
 		if err == nil {
 			s.clock.LearnText(v[1], sent)
 		}
-		if err == nil && slices.Contains([]string{"placed", "stored", "recorded", "settled"}, v[0]) { // something was written
-			err = wait
-		}
 		if err != nil {
 			err = redisx.Unavailable("schedule", err)
 		}
 		verdicts[i] = verdict{v, err}
+		if verdicts[i].wrote() {
+			written = append(written, calls[i].Keys[0])
+		}
 	}
+
+	if durable && s.o.Replicas.Delay() > 0 {
+		unconfirmed := s.o.Replicas.AwaitKeys(ctx, written)
+		for i := range verdicts {
+			if verdicts[i].wrote() {
+				verdicts[i].err = unconfirmed
+			}
+		}
+	}
+
 	return verdicts
 }
 
-// evalAndWait runs the scripts for each primary on one connection, because WAIT counts the replicas
-// that have the writes of the same connection.
-func (s *Scheduler) evalAndWait(ctx context.Context, script *redisx.Script, calls []redisx.Call) (answers []*redis.Cmd, failed error) {
-	keys := make([]string, len(calls))
-	for i, c := range calls {
-		keys[i] = c.Keys[0]
-	}
-	answers = make([]*redis.Cmd, len(calls))
-	waits := make([]error, len(calls))
-	redisx.EachShard(ctx, s.rdb, keys, func(indexes []int) {
-		var wait *redis.Cmd
-		_, _ = redisx.Pipelined(ctx, redisx.Primary(ctx, s.rdb, keys[indexes[0]]), func(p redisx.Pipeline) error {
-			for _, i := range indexes {
-				answers[i] = script.Eval(ctx, p, calls[i].Keys, calls[i].Args...)
-			}
-			wait = p.Do(ctx, "WAIT", s.o.WaitReplicas, s.o.WaitTimeout.Milliseconds())
-			return nil
-		})
-		waits[indexes[0]] = redisx.Confirmed(wait, s.o.WaitReplicas)
-	})
-	return answers, errors.Join(waits...)
+func (v verdict) wrote() bool {
+	return v.err == nil && slices.Contains([]string{"placed", "stored", "recorded", "settled"}, v.parts[0])
 }

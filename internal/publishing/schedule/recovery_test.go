@@ -283,7 +283,7 @@ func TestEntriesWaitWhileRedisIsOutOfMemory(t *testing.T) {
 func TestRefusesWithoutEnoughReplicas(t *testing.T) {
 	t.Parallel()
 	rdb := client(t, redistest.Start(t).Addr)
-	s := New(rdb, "n", toList(rdb), Options{Budget: patience, WaitReplicas: 1, WaitTimeout: 20 * time.Millisecond})
+	s := New(rdb, "n", toList(rdb), Options{Budget: patience, Replicas: oneReplica(rdb, 20*time.Millisecond)})
 	if _, err := s.Add(t.Context(), []Item{item("a", `1`, time.Hour)}, Fence{}); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("without a replica: %v", err)
 	}
@@ -334,15 +334,16 @@ func TestARepetitionNeedsReplicasToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	strict := Options{Budget: patience, WaitReplicas: 1, WaitTimeout: 50 * time.Millisecond}
+	strict := Options{Budget: patience}
 	for range 2 { // on the first scheduler's connection, and on one that has not written
+		strict.Replicas = oneReplica(rdb, 50*time.Millisecond)
 		if _, err := New(rdb, "n", toList(rdb), strict).Add(t.Context(), items, Fence{Key: "record", Token: 1}); !errors.Is(err, redisx.ErrUnavailable) {
 			t.Errorf("acknowledged without a replica: %v", err)
 		}
 		rdb = client(t, primary.Addr)
 	}
 	replicas[0].Continue()
-	strict.WaitTimeout = patience
+	strict.Replicas = oneReplica(rdb, patience)
 	if again, err := New(rdb, "n", toList(rdb), strict).Add(t.Context(), items, Fence{Key: "record", Token: 1}); err != nil || !slices.Equal(again, first) {
 		t.Errorf("with a replica: %v, %v; want %v", again, err, first)
 	}
@@ -379,7 +380,7 @@ func TestARepetitionDeliversNoConfirmedEntryEarly(t *testing.T) {
 func TestAFullScheduleIsReportedWithoutReplicas(t *testing.T) {
 	rdb := client(t, redistest.Start(t).Addr)
 	add(t, New(rdb, "n", toList(rdb), Options{Budget: patience}), item("a", "1", time.Hour))
-	s := New(rdb, "n", toList(rdb), Options{Budget: patience, MaxPerUser: 1, WaitReplicas: 1, WaitTimeout: 20 * time.Millisecond})
+	s := New(rdb, "n", toList(rdb), Options{Budget: patience, MaxPerUser: 1, Replicas: oneReplica(rdb, 20*time.Millisecond)})
 	var full *FullError
 	if _, err := s.Add(t.Context(), []Item{item("a", "2", time.Hour)}, Fence{}); !errors.As(err, &full) {
 		t.Errorf("got %v, want a FullError", err)
@@ -420,4 +421,9 @@ func TestAShardThatIsDownDelaysOnlyItsUsers(t *testing.T) {
 	if len(late) == 0 || len(early) == 0 {
 		t.Errorf("%d users of the stopped shard, %d others", len(late)/2, len(early))
 	}
+}
+
+// oneReplica makes writes wait for a replica, whether or not there is one.
+func oneReplica(rdb redisx.Commands, timeout time.Duration) *redisx.Replicas {
+	return redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: 1, Timeout: timeout, Budget: patience})
 }

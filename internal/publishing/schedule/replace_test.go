@@ -230,7 +230,7 @@ func TestAMoveFailsIfNoReplicaConfirmsIt(t *testing.T) {
 	m := mover{New(rdb, "n", toList(rdb), Options{Budget: patience}), t, rdb, false}
 	m.move(reminder("ana", "k", "1"))
 
-	waiting := mover{New(rdb, "n", toList(rdb), Options{Budget: patience, WaitReplicas: 1, WaitTimeout: time.Millisecond}), t, rdb, false}
+	waiting := mover{New(rdb, "n", toList(rdb), Options{Budget: patience, Replicas: oneReplica(rdb, time.Millisecond)}), t, rdb, false}
 	if err := waiting.try(reminder("ana", "k", "2")); !errors.Is(err, redisx.ErrUnavailable) {
 		t.Errorf("got %v", err)
 	}

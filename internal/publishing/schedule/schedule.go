@@ -65,15 +65,14 @@ type Deliver func(ctx context.Context, due []Due) (published int, err error)
 
 // Options configures a Scheduler. The zero value works for a single node.
 type Options struct {
-	MaxPerUser   int             // maximum entries of one user; default 1000
-	Budget       time.Duration   // time limit of one call to Redis; default 400 ms. Add waits redisx.AnswerTime longer for the answer
-	Lease        time.Duration   // of a shard, and so the delay after a crash; default 3 s, must be well over twice Budget
-	Recheck      time.Duration   // maximum pause between two looks at the whole schedule; default 1 min
-	RecordLife   time.Duration   // of the records of requests (Fence.Key); default 24 h
-	WaitReplicas int             // replicas that must acknowledge an entry; default none
-	WaitTimeout  time.Duration   // time limit for them, in addition to Budget; default 250 ms
-	Keys         redisx.Keyspace // names of the keys
-	Log          *slog.Logger    // default: discarded
+	MaxPerUser int              // maximum entries of one user; default 1000
+	Budget     time.Duration    // time limit of one call to Redis; default 400 ms. Add waits redisx.AnswerTime longer for the answer
+	Lease      time.Duration    // of a shard, and so the delay after a crash; default 3 s, must be well over twice Budget
+	Recheck    time.Duration    // maximum pause between two looks at the whole schedule; default 1 min
+	RecordLife time.Duration    // of the records of requests (Fence.Key); default 24 h
+	Replicas   *redisx.Replicas // that must confirm an entry; default none
+	Keys       redisx.Keyspace  // names of the keys
+	Log        *slog.Logger     // default: discarded
 
 	// Turn returns this node's place among those that deliver a shard: the first one looks when
 	// an entry is due, the second one half a second later, in case the first has died. Others
@@ -117,8 +116,8 @@ func New(rdb redisx.Commands, node string, deliver Deliver, o Options) *Schedule
 	if o.Lease == 0 {
 		o.Lease = 3 * time.Second
 	}
-	if o.WaitTimeout == 0 {
-		o.WaitTimeout = 250 * time.Millisecond
+	if o.Replicas == nil {
+		o.Replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{})
 	}
 	if o.RecordLife == 0 {
 		o.RecordLife = 24 * time.Hour

@@ -181,12 +181,12 @@ func examineReplication(report Report, wanted int) Finding {
 	}
 	if f.Level == OK && len(i.Replicas) > 0 && wanted == 0 && c != nil && c.MinReplicas == 0 {
 		f.Level = Warn
-		f.Advice = "what is acknowledged just before a failover is lost: set HERALD_WAIT_REPLICAS=1"
+		f.Advice = "with HERALD_WAIT_REPLICAS=0, a failover loses the writes that were accepted just before it: remove that setting"
 		if i.Disk == nil {
 			f.Advice += ", or at least " + report.change("min-replicas-to-write", "1")
-		}
-		if len(i.Replicas) == 1 {
-			f.Advice += ". Add a second replica first, or writes fail while either server is down"
+			if len(i.Replicas) == 1 {
+				f.Advice += ". For that, add a second replica first, or writes fail while either server is down"
+			}
 		}
 	}
 	return f

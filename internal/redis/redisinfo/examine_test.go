@@ -3,6 +3,8 @@ package redisinfo
 import (
 	"testing"
 	"time"
+
+	"herald/internal/redis/redisx"
 )
 
 // sound is a Redis about which there is nothing to say.
@@ -90,6 +92,9 @@ func TestAPrimaryThatWaitsForNoReplicaIsWarnedOf(t *testing.T) {
 	r := sound()
 	if got := level(t, Examine(r, Circumstances{}), "replication"); got != Warn {
 		t.Errorf("neither WAIT nor min-replicas-to-write: %s", got)
+	}
+	if got := level(t, Examine(r, Circumstances{WaitReplicas: redisx.AutoReplicas}), "replication"); got != OK {
+		t.Errorf("by default: %s", got)
 	}
 	if r.Config.MinReplicas = 1; level(t, Examine(r, Circumstances{}), "replication") != OK {
 		t.Error("min-replicas-to-write is enough")

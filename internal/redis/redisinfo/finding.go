@@ -36,7 +36,7 @@ var Embedded = Finding{Name: "Redis", Text: "embedded, for trials: all data is l
 // Circumstances are the settings that a Report is checked against. The zero value works.
 type Circumstances struct {
 	Budget       time.Duration // the longest a call to Redis may take; default 300 ms
-	WaitReplicas int           // replicas that must have a notification before it is acknowledged
+	WaitReplicas int           // as in redisx.ReplicaOptions.Count
 	Trend        *Trend        // nil: there is this one Report only
 
 	ForeignSessions bool // another program keeps the sessions, whose end keyspace notifications report

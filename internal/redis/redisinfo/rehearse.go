@@ -27,7 +27,7 @@ type Rehearsal struct {
 	Pattern    string         // of the users' channels
 	Channel    string         // matches Pattern, and nodes ignore its messages
 
-	WaitReplicas int // 0: WAIT is not needed
+	WaitReplicas int // as in redisx.ReplicaOptions.Count
 	WaitTimeout  time.Duration
 }
 
@@ -54,8 +54,8 @@ func Rehearse(ctx context.Context, rdb redisx.Commands, r Rehearsal) []Finding {
 	if found[0].Level == OK {
 		found = append(found, r.tryArguments(ctx, rdb)...)
 	}
-	if r.WaitReplicas > 0 {
-		found = append(found, r.tryReplicas(ctx, rdb))
+	if r.WaitReplicas != 0 {
+		found = append(found, r.tryReplicas(ctx, rdb)...)
 	}
 	if r.Keys.DB != 0 && r.sharesDatabase(ctx, rdb) {
 		found = append(found, Finding{Name: "database", Level: Fail, Text: "this server ignores the database number in REDIS_URL",
@@ -219,9 +219,28 @@ func (r Rehearsal) echo(ctx context.Context, rdb redisx.Commands, byPattern bool
 	return err
 }
 
-func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) Finding {
-	f := Finding{Name: "WAIT", Text: fmt.Sprintf("%s confirmed a write within %s", plural.Count(int64(r.WaitReplicas), "replica"), r.WaitTimeout)}
+// unprotectedAdvice is for a primary whose writes wait for no replica, although the deployment has replicas.
+const unprotectedAdvice = "check that each primary has a replica that keeps up, and that the user of REDIS_URL may run WAIT: until then, a failover can lose accepted writes"
+
+// tryReplicas returns no finding if writes do not wait, because Redis has no replicas.
+func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) []Finding {
+	f := Finding{Name: "WAIT", Text: fmt.Sprintf("%s confirmed a write within %s", plural.Count(int64(max(r.WaitReplicas, 1)), "replica"), r.WaitTimeout)}
 	replicas := redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: r.WaitReplicas, Timeout: r.WaitTimeout, Budget: r.Budget, Keys: r.Keys})
+
+	if r.WaitReplicas == redisx.AutoReplicas {
+		replicas.Probe(ctx)
+
+		protection, known := replicas.Protection()
+		if protection.Unprotected > 0 {
+			return []Finding{{Name: f.Name, Level: Warn, Text: "writes are unprotected: " + protection.Cause, Advice: unprotectedAdvice}}
+		}
+		if !known || protection.Cause != "" {
+			return nil
+		}
+
+		return []Finding{f}
+	}
+
 	if err := replicas.Await(ctx, redisx.AllSlots); err != nil {
 		f.Level, f.Text = Fail, err.Error()
 		f.Advice = "start the replicas that are missing, raise HERALD_WAIT_TIMEOUT, or lower HERALD_WAIT_REPLICAS: writes return 503 unconfirmed"
@@ -229,5 +248,5 @@ func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) Finding
 			f.Advice = "allow WAIT for the user of REDIS_URL, or unset HERALD_WAIT_REPLICAS: writes return 503 unconfirmed" + keepACL
 		}
 	}
-	return f
+	return []Finding{f}
 }

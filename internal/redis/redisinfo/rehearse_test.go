@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 )
 
@@ -54,5 +55,25 @@ func TestValkeyReportsItsModeUnderAnotherName(t *testing.T) {
 	info := parseInfo("redis_version:7.2.4\r\nvalkey_version:9.1.0\r\nserver_mode:cluster\r\n")
 	if f := examineVersion(*info, nil, false); f.Level != Fail || !strings.Contains(f.Advice, "redis+cluster://") {
 		t.Errorf("%+v", f)
+	}
+}
+
+func TestRehearsalSaysWhetherWritesAreProtectedByDefault(t *testing.T) {
+	t.Parallel()
+	r := Rehearsal{Budget: time.Minute, WaitReplicas: redisx.AutoReplicas, WaitTimeout: 2 * time.Second}
+
+	if found := r.tryReplicas(t.Context(), redistest.StartAlone(t).Client()); len(found) != 0 {
+		t.Errorf("without replicas: %+v", found)
+	}
+
+	primary, replicas := redistest.StartReplicated(t, 1)
+	if got := level(t, r.tryReplicas(t.Context(), primary.Client()), "WAIT"); got != OK {
+		t.Errorf("with a healthy replica: %s", got)
+	}
+
+	replicas[0].Stop()
+	r.WaitTimeout = time.Millisecond
+	if found := r.tryReplicas(t.Context(), primary.Client()); level(t, found, "WAIT") != Warn || !strings.Contains(found[0].Text, "unprotected") {
+		t.Errorf("with a frozen replica: %+v", found)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // Group implements group commit (DeWitt et al., SIGMOD 1984): concurrent callers of Do
 // share round trips. Up to four calls go alone, at once. Further items queue, and go together
-// as one batch; at most one batch is in flight, so the queue keeps its order. The busier
+// as one batch; without Blocked at most one batch is in flight, so the queue keeps its order. The busier
 // it gets, the more a batch holds. Callers of Do send batches themselves; only Post and Flush
 // start goroutines. The zero value is not usable: set the fields, then do not change them.
 //
@@ -35,6 +35,9 @@ type Group[T any] struct {
 	// ErrOverloaded. Do refuses an item at once with an OverloadError if it would wait half as long,
 	// judged by the last batches, or while the oldest one has waited half as long. 0: no limit.
 	MaxWait time.Duration
+	// Blocked returns how long a call of Send may now spend in WAIT, while Redis is free for other work. If that is
+	// above 0, batches overlap (ideal.go), and MaxWait grows by twice as much. Optional.
+	Blocked func() time.Duration
 	// Gather makes a caller let other goroutines that are ready add their items before it sends. All that
 	// is queued then goes as one batch, and up to four calls are in flight.
 	Gather bool
@@ -55,11 +58,10 @@ type Group[T any] struct {
 
 	mu     sync.Mutex
 	calls  int          // guarded by mu: calls of Send in flight
-	busy   bool         // guarded by mu: one of them sends what was queued
+	busy   int          // guarded by mu: how many of them send what was queued
 	timed  bool         // guarded by mu: expire will be called
 	queue  []*queued[T] // guarded by mu
 	weight int          // guarded by mu: of queue
-	began  time.Time    // guarded by mu: when that batch was sent
 	pace   pace         // guarded by mu: of such batches
 	wanted int          // guarded by mu: the next batch lingers until so many are queued; 0: it does not
 	linger *time.Timer  // guarded by mu: ends that; nil until first used
@@ -76,13 +78,13 @@ type queued[T any] struct {
 	item   T
 	weight int // at most MaxWeight
 
-	since  time.Time     // guarded by Group.mu: when it was queued, with MaxWait; after a pause of this process, that pause's end
-	timer  *time.Timer   // of MaxWait; nil until first used
-	turn   chan struct{} // never closed; one send: answered, or to send batch
-	batch  []*queued[T]  // guarded by Group.mu until turn: what to send, this caller's item included
-	shared bool          // written before turn: the batch was queued
-	items  []T           // memory for Send
-	err    error         // written before turn
+	since time.Time     // guarded by Group.mu: when it was queued, with MaxWait; after a pause of this process, that pause's end
+	timer *time.Timer   // of MaxWait; nil until first used
+	turn  chan struct{} // never closed; one send: answered, or to send batch
+	batch []*queued[T]  // guarded by Group.mu until turn: what to send, this caller's item included
+	began time.Time     // written before turn: when the batch left the queue; zero if the item went alone
+	items []T           // memory for Send
+	err   error         // written before turn
 
 	answered func(err error, last bool) // of Post; nil: a caller of Do waits for turn
 }
@@ -156,13 +158,13 @@ const (
 func (g *Group[T]) enter(q *queued[T]) place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.calls < cmp.Or(g.Alone, maxAlone) && !g.busy && !g.Gather && g.wanted == 0 {
+	if g.calls < cmp.Or(g.Alone, maxAlone) && g.busy == 0 && !g.Gather && g.wanted == 0 {
 		g.calls++
 		q.batch = append(q.batch, q)
 		return alone
 	}
 	at := g.queueLocked(q)
-	if g.wanted > 0 { // q may be the one that the batch has waited for
+	if g.wanted > 0 || g.overlapsLocked() { // q may be the one that the batch has waited for
 		g.begin(g.startLocked())
 	}
 	return at
@@ -173,14 +175,23 @@ func (g *Group[T]) queueLocked(q *queued[T]) place {
 	if g.MaxWait > 0 {
 		q.since = time.Now()
 		g.forgivePauseLocked(q.since)
-		stuck := len(g.queue) > 0 && q.since.Sub(g.queue[0].since) > g.MaxWait/2
-		if wait := g.pace.wait(g.batchesLocked()); stuck || wait > g.MaxWait/2 {
+		limit := g.maxWait() / 2
+		stuck := len(g.queue) > 0 && q.since.Sub(g.queue[0].since) > limit
+		if wait := g.pace.wait(g.batchesLocked()); stuck || wait > limit {
 			q.err = g.pace.refuse(q.since, wait, max(1/float64(g.MaxItems), g.share(q.weight)))
 			return refused
 		}
 	}
 	g.queue, g.weight = append(g.queue, q), g.weight+q.weight
 	return waits
+}
+
+// maxWait allows for a blocked batch ahead of an item. It counts twice, because queueLocked allows half of the result.
+func (g *Group[T]) maxWait() time.Duration {
+	if g.Blocked == nil {
+		return g.MaxWait
+	}
+	return g.MaxWait + 2*g.Blocked()
 }
 
 // batchesLocked returns how many batches the queue fills.
@@ -193,7 +204,7 @@ func (g *Group[T]) share(weight int) float64 { return float64(weight) / float64(
 // forgivePauseLocked lets the queued items wait anew if this process was paused, because Redis may
 // have answered meanwhile. They show it: while the process runs, none is queued for so long.
 func (g *Group[T]) forgivePauseLocked(now time.Time) {
-	if len(g.queue) == 0 || now.Sub(g.queue[0].since) <= g.MaxWait+g.MaxWait/4 {
+	if len(g.queue) == 0 || now.Sub(g.queue[0].since) <= g.maxWait()*5/4 {
 		return
 	}
 	for _, q := range g.queue {
@@ -207,7 +218,7 @@ func (g *Group[T]) timeLeft(q *queued[T]) time.Duration {
 	defer g.mu.Unlock()
 	now := time.Now()
 	g.forgivePauseLocked(now)
-	return g.MaxWait - now.Sub(q.since)
+	return g.maxWait() - now.Sub(q.since)
 }
 
 // await waits for q's turn; left reports that q's caller gives up with err.
@@ -320,9 +331,9 @@ func (g *Group[T]) next(q *queued[T]) (posted *queued[T]) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.calls--
-	if q.shared {
-		g.busy = false
-		g.pace.sent(time.Since(g.began))
+	if !q.began.IsZero() {
+		g.busy--
+		g.pace.sent(time.Since(q.began))
 		g.lingerLocked(len(q.batch))
 	}
 	return g.startLocked()
@@ -331,7 +342,7 @@ func (g *Group[T]) next(q *queued[T]) (posted *queued[T]) {
 // startLocked gives what is queued a sender unless it has one. It returns the sender if it was posted:
 // then no caller waits who could send, and begin must be called.
 func (g *Group[T]) startLocked() (posted *queued[T]) {
-	full := g.busy
+	full := g.busy > 0 && !g.overlapsLocked()
 	if g.Gather {
 		full = g.calls >= maxAlone
 	}
@@ -342,10 +353,10 @@ func (g *Group[T]) startLocked() (posted *queued[T]) {
 	n, weight := g.batchLocked()
 	sender := latest(g.queue[:n])
 	sender.batch = append(sender.batch, g.queue[:n]...)
-	sender.shared = true
+	sender.began = time.Now()
 	g.queue, g.weight = slices.Delete(g.queue, 0, n), g.weight-weight
 	g.calls++
-	g.busy, g.began = true, time.Now()
+	g.busy++
 	if sender.answered != nil {
 		return sender
 	}

@@ -80,8 +80,8 @@ func TestEachCallerOfAGroupIsAnsweredOnce(t *testing.T) {
 		}
 		return true
 	})
-	if g.calls != 0 || g.busy || len(g.queue) != 0 {
-		t.Errorf("left behind: %d calls, busy %t, %d queued", g.calls, g.busy, len(g.queue))
+	if g.calls != 0 || g.busy != 0 || len(g.queue) != 0 {
+		t.Errorf("left behind: %d calls, %d batches, %d queued", g.calls, g.busy, len(g.queue))
 	}
 	if answered.Load() == 0 || withdrawn.Load() == 0 || panics.Load() == 0 {
 		t.Errorf("not everything happened: %d answered, %d withdrawn, %d panics", answered.Load(), withdrawn.Load(), panics.Load())

@@ -10,6 +10,8 @@ const (
 	maxLinger = time.Millisecond
 	// lingerFrom is the smallest batch that shows a busy node. A quiet one never waits.
 	lingerFrom = 4
+	// overlapFrom is the smallest batch that is worth sending while others wait for replicas.
+	overlapFrom = 8
 )
 
 // mostLocked returns how many items the next batch may take: half of a long queue.
@@ -18,6 +20,12 @@ func (g *Group[T]) mostLocked() int {
 		return g.MaxItems
 	}
 	return min(g.MaxItems, max(g.Ideal, len(g.queue)/2))
+}
+
+// overlapsLocked reports whether the queue may go as a further batch, because those in flight spend most of their time
+// waiting for replicas.
+func (g *Group[T]) overlapsLocked() bool {
+	return g.Blocked != nil && g.busy < maxAlone && len(g.queue) >= overlapFrom && g.Blocked() > 0
 }
 
 // lingerLocked lets a short queue wait briefly for the callers of the batch that has just ended.

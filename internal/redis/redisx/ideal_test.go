@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,4 +42,31 @@ func TestBatchesTendToTheIdealSize(t *testing.T) {
 		step("the others stay away", 3, maxLinger, 3)
 		step("quiet again", 1, 0, 1)
 	})
+}
+
+func TestBatchesOverlapOnlyWhileCallsWaitForReplicas(t *testing.T) {
+	for blocked, want := range map[time.Duration]int{0: 1, time.Second: maxAlone} {
+		synctest.Test(t, func(t *testing.T) {
+			var inFlight atomic.Int32
+			release := make(chan struct{})
+
+			g := Group[int]{MaxItems: 100, Blocked: func() time.Duration { return blocked }}
+			g.Send = func(context.Context, []int) {
+				inFlight.Add(1)
+				<-release
+			}
+
+			g.Post(0, func(error, bool) {})
+			g.Flush()
+			for range 100 {
+				go func() { _ = g.Do(t.Context(), 0) }()
+				synctest.Wait()
+			}
+
+			if got := int(inFlight.Load()); got != want {
+				t.Errorf("blocked for %v: %d batches are in flight, want %d", blocked, got, want)
+			}
+			close(release)
+		})
+	}
 }

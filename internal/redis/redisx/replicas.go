@@ -1,9 +1,14 @@
 package redisx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -13,8 +18,8 @@ import (
 // failover may undo it. It always comes wrapped in ErrUnavailable.
 var ErrUnconfirmed = errors.New("not confirmed by the replicas")
 
-// Confirmed returns ErrUnconfirmed unless the reply to WAIT counts enough replicas.
-func Confirmed(wait *redis.Cmd, wanted int) error {
+// checkWait returns ErrUnconfirmed unless the reply to WAIT counts enough replicas.
+func checkWait(wait *redis.Cmd, wanted int) error {
 	switch n, err := wait.Int(); {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
@@ -35,15 +40,39 @@ type Replicas struct {
 	// Static after construction.
 	rdb     Commands
 	o       ReplicaOptions
-	servers *Shards[Group[*confirmation]]
+	servers *Shards[Replication]
+	now     func() time.Time
+
+	primaries   atomic.Pointer[[]*Replication] // of the last Probe; never nil
+	everCounted atomic.Bool                    // a replica of some primary has counted
 }
+
+// AutoReplicas is the ReplicaOptions.Count with which writes wait for one replica while their primary has one that
+// keeps up. replicaHealth has the rules.
+const AutoReplicas = -1
 
 // ReplicaOptions configures Replicas.
 type ReplicaOptions struct {
-	Count   int           // replicas that must confirm
+	Count   int           // replicas that must confirm, or AutoReplicas
 	Timeout time.Duration // how long they may take
 	Budget  time.Duration // how long the round trip may take besides
 	Keys    Keyspace
+	Log     *slog.Logger // optional
+}
+
+// Replication is the part of Replicas for one primary.
+type Replication struct {
+	// Static after construction.
+	r       *Replicas
+	server  Commands
+	probing chan struct{} // holds a token during a probe; never closed
+
+	confirmations Group[*confirmation]
+	required      atomic.Int64 // replicas that a write waits for, or undecided
+
+	mu      sync.Mutex
+	health  replicaHealth // guarded by mu; only for AutoReplicas
+	changed time.Time     // guarded by mu: when health.counts last changed
 }
 
 // confirmation is one caller's wait for one primary.
@@ -58,38 +87,87 @@ const maxConfirmations = 4096
 // NewReplicas returns the Replicas of rdb. Concurrent callers share a WAIT, because each WAIT blocks a
 // connection.
 func NewReplicas(rdb Commands, o ReplicaOptions) *Replicas {
-	r := &Replicas{rdb: rdb, o: o}
-	r.servers = NewShards(rdb, func(server Commands) *Group[*confirmation] {
-		return &Group[*confirmation]{MaxItems: maxConfirmations, Patient: true, Send: func(_ context.Context, batch []*confirmation) {
-			err := r.wait(server, batch[0].key)
-			for _, c := range batch {
-				c.err = err
-			}
-		}}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+
+	r := &Replicas{rdb: rdb, o: o, now: time.Now}
+	r.primaries.Store(new([]*Replication))
+	r.servers = NewShards(rdb, func(server Commands) *Replication {
+		p := &Replication{r: r, server: server, probing: make(chan struct{}, 1)}
+		p.confirmations = Group[*confirmation]{MaxItems: maxConfirmations, Patient: true, Send: p.confirm}
+		p.required.Store(int64(o.Count)) // AutoReplicas starts as undecided
+
+		return p
 	})
+
 	return r
+}
+
+// Of returns the part for a primary, given the client that NewShards passes on for it.
+func (r *Replicas) Of(server Commands) *Replication {
+	if only := r.servers.Only(); only != nil {
+		return only
+	}
+
+	return r.servers.at(server)
+}
+
+// Delay returns the longest time that a write may now wait for the replicas of any primary; 0 if no write waits.
+func (r *Replicas) Delay() time.Duration {
+	primaries := *r.primaries.Load()
+	waits := slices.ContainsFunc(primaries, func(p *Replication) bool { return p.Delay() > 0 })
+
+	if waits || (len(primaries) == 0 && r.o.Count != 0) {
+		return r.o.Timeout
+	}
+
+	return 0
 }
 
 // Await returns when the replicas have everything that was written before the call, else
 // ErrUnconfirmed. On a Redis Cluster it waits for the shards that own the slots.
 func (r *Replicas) Await(ctx context.Context, slots SlotRange) error {
-	keys := r.o.Keys.ScratchKeys(ctx, r.rdb, slots)
-	errs := make([]error, len(keys))
-	EachShard(ctx, r.rdb, keys, func(indexes []int) {
-		errs[indexes[0]] = r.await(ctx, keys[indexes[0]])
-	})
-	if err := errors.Join(errs...); err != nil {
-		r.servers.Reload() // a slot may have moved
+	if r.Delay() == 0 {
+		return nil
+	}
+
+	return r.AwaitKeys(ctx, r.o.Keys.ScratchKeys(ctx, r.rdb, slots))
+}
+
+// AwaitKeys is Await for the shards that have the keys.
+func (r *Replicas) AwaitKeys(ctx context.Context, keys []string) error {
+	err := r.awaitEach(ctx, keys, func(key string) string { return r.o.Keys.scratchKey(SlotTag(Slot(key))) })
+	if Moving(err) { // the writes may have gone to another primary
+		all := r.o.Keys.ScratchKeys(ctx, r.rdb, AllSlots)
+		err = r.awaitEach(ctx, all, func(key string) string { return r.randomKey(ctx, Shard(ctx, r.rdb, key)) })
+	}
+
+	if err != nil {
 		return Unavailable("wait for replicas", err)
 	}
+
 	return nil
+}
+
+// awaitEach waits once for each primary that has some of the keys. scratch returns a scratch key on a key's primary.
+func (r *Replicas) awaitEach(ctx context.Context, keys []string, scratch func(key string) string) error {
+	errs := make([]error, len(keys))
+	EachShard(ctx, r.rdb, keys, func(indexes []int) {
+		errs[indexes[0]] = r.await(ctx, scratch(keys[indexes[0]]))
+	})
+
+	err := errors.Join(errs...)
+	if err != nil {
+		r.servers.Reload() // a slot may have moved
+	}
+
+	return err
 }
 
 func (r *Replicas) await(ctx context.Context, key string) error {
 	c := &confirmation{key: key}
-	group, err := r.servers.Of(ctx, key)
-	if err == nil {
-		err = group.Do(ctx, c)
+	p, err := r.servers.Of(ctx, key)
+	if err == nil && p.Delay() > 0 {
+		err = p.confirmations.Do(ctx, c)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
@@ -97,15 +175,76 @@ func (r *Replicas) await(ctx context.Context, key string) error {
 	return c.err
 }
 
-func (r *Replicas) wait(server Commands, key string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), r.o.Budget+r.o.Timeout+AnswerTime)
+// confirm makes one write for a batch of callers, and waits for it.
+func (p *Replication) confirm(_ context.Context, batch []*confirmation) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.r.o.Budget+p.r.o.Timeout+AnswerTime)
 	defer cancel()
-	pipe := NewPipeline(server)
-	wrote := pipe.Eval(ctx, confirmScript.Text, []string{key})
-	wait := pipe.Do(ctx, "WAIT", r.o.Count, r.o.Timeout.Milliseconds())
-	_, _ = pipe.Exec(ctx) // each command has its own error
-	if err := wrote.Err(); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
+
+	if p.count(ctx) == 0 {
+		return
 	}
-	return Confirmed(wait, r.o.Count)
+
+	write := confirmCommand(ctx, batch[0].key)
+	err := p.Write(ctx, []*redis.Cmd{write})
+	if write.Err() != nil {
+		err = fmt.Errorf("%w: %w", ErrUnconfirmed, write.Err())
+	}
+
+	for _, c := range batch {
+		c.err = err
+	}
+}
+
+// Delay returns the longest time that a write may now wait for this primary's replicas; 0 if it does not wait.
+func (p *Replication) Delay() time.Duration {
+	if p.required.Load() == 0 {
+		return 0
+	}
+
+	return p.r.o.Timeout
+}
+
+// count returns how many replicas a write waits for. If the primary cannot be judged, the write waits.
+func (p *Replication) count(ctx context.Context) int64 {
+	if p.required.Load() == undecided {
+		p.probe(ctx, false)
+	}
+
+	if n := p.required.Load(); n != undecided {
+		return n
+	}
+
+	return 1
+}
+
+// Write is RoundTrip to the primary, and waits for the replicas on the same connection. It returns ErrUnconfirmed or
+// nil. The commands have their own errors.
+func (p *Replication) Write(ctx context.Context, cmds []*redis.Cmd) error {
+	n := p.count(ctx)
+	if n == 0 {
+		RoundTrip(ctx, p.server, cmds)
+		return nil
+	}
+
+	p.mu.Lock()
+	id := p.health.info.id
+	p.mu.Unlock()
+
+	wait := p.r.waitCommand(ctx, n)
+	RoundTrip(ctx, p.server, append(slices.Clip(cmds), wait))
+
+	err := checkWait(wait, int(n))
+	if err != nil && p.r.o.Count == AutoReplicas && p.excuses(ctx, wait, id) {
+		return nil
+	}
+
+	return err
+}
+
+func confirmCommand(ctx context.Context, key string) *redis.Cmd {
+	return redis.NewCmd(ctx, "eval", confirmScript.Text, 1, key)
+}
+
+func (r *Replicas) waitCommand(ctx context.Context, replicas int64) *redis.Cmd {
+	return redis.NewCmd(ctx, "WAIT", replicas, r.o.Timeout.Milliseconds())
 }

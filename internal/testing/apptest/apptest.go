@@ -74,7 +74,7 @@ func Launch(t testing.TB, more []app.Feature, settings ...string) *Gateway {
 func Build(t testing.TB, more []app.Feature, settings ...string) (*app.Gateway, error) {
 	cfg, err := app.Parse(nil, append(gatewaytest.Settings("",
 		"HERALD_LISTEN=127.0.0.1:0", "HERALD_ADMIN_LISTEN=127.0.0.1:0", "HERALD_DRAIN_DELAY=0s", "HERALD_DRAIN=100ms",
-		"HERALD_REDIS_TIMEOUT=10s", "HERALD_JANITOR=off", gatewaytest.AnyRedis), settings...), more...)
+		"HERALD_REDIS_TIMEOUT=10s", "HERALD_JANITOR=off", gatewaytest.AnyRedis), gatewaytest.PatientWithReplicas(settings)...), more...)
 	if err != nil {
 		return nil, err
 	}

@@ -134,6 +134,19 @@ const (
 	DefaultStrictness = "HERALD_STRICT"
 )
 
+// PatientWithReplicas gives the replicas of Sentinels or a Cluster time to confirm on a busy machine, unless the
+// settings say how to wait for replicas.
+func PatientWithReplicas(settings []string) []string {
+	has := func(prefix string) bool {
+		return slices.ContainsFunc(settings, func(entry string) bool { return strings.HasPrefix(entry, prefix) })
+	}
+	if !has("REDIS_URL=redis+") || has("HERALD_WAIT_") {
+		return settings
+	}
+
+	return append(slices.Clip(settings), "HERALD_WAIT_TIMEOUT=5s")
+}
+
 // environment returns the variables, each with its last value.
 func environment(t testing.TB, env []string) []string {
 	all := slices.Concat([]string{
@@ -144,7 +157,7 @@ func environment(t testing.TB, env []string) []string {
 		"HERALD_JANITOR=off", // whether it is due would depend on the time of day
 		"RUNTIME_DIRECTORY=" + t.TempDir(),
 		"GORACE=atexit_sleep_ms=0", // by default a program with the race detector waits a second before it exits
-	}, env)
+	}, PatientWithReplicas(env))
 	var list []string
 	for i, entry := range all {
 		name, _, set := strings.Cut(entry, "=")

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"os"
@@ -156,6 +157,8 @@ type Sentinels struct {
 	Primary  *Server // the first one; Current tells the present one
 	Replicas []*Server
 	Watchers []*Server // the Sentinel processes
+
+	announced map[*Server]string // the addresses under which the Sentinels know servers, if those differ
 }
 
 // SentinelMaster is the name under which the Sentinels know the primary.
@@ -185,13 +188,19 @@ func StartSentinels(t testing.TB, replicas int, args ...string) *Sentinels {
 	c := &Sentinels{}
 	c.Primary, c.Replicas = StartReplicated(t, replicas, args...)
 	host, port, _ := net.SplitHostPort(c.Primary.Addr)
+	c.watch(t, host, port)
+	return c
+}
+
+// watch starts the Sentinels for the primary at an address.
+func (c *Sentinels) watch(t testing.TB, host, port string) {
+	t.Helper()
 	for range 3 {
 		c.Watchers = append(c.Watchers, startSentinel(t, host, port))
 	}
 	for _, w := range c.Watchers {
-		w.await(t, "info sentinel", "slaves="+strconv.Itoa(replicas), "sentinels=3")
+		w.await(t, "info sentinel", "slaves="+strconv.Itoa(len(c.Replicas)), "sentinels=3")
 	}
-	return c
 }
 
 // startSentinel starts a Sentinel that needs another one to agree that the primary is down.
@@ -217,7 +226,7 @@ func (c *Sentinels) Current(t testing.TB) *Server {
 	t.Helper()
 	addr := do(t, c.Watchers[0].Client(), "sentinel", "get-master-addr-by-name", SentinelMaster).([]any)
 	for _, s := range append([]*Server{c.Primary}, c.Replicas...) {
-		if s.Addr == net.JoinHostPort(addr[0].(string), addr[1].(string)) {
+		if cmp.Or(c.announced[s], s.Addr) == net.JoinHostPort(addr[0].(string), addr[1].(string)) {
 			return s
 		}
 	}
