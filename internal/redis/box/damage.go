@@ -73,15 +73,19 @@ func failsChecksum(path string) bool {
 		return false
 	}
 
+	_, err := verifySnapshot(path)
+	_, damaged := errors.AsType[rdb.FormatError](err)
+	return damaged
+}
+
+func verifySnapshot(path string) (rdb.File, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return false
+		return rdb.File{}, err
 	}
 	defer f.Close()
 
-	_, err = rdb.Verify(f, func(int64) {})
-	_, damaged := errors.AsType[rdb.FormatError](err)
-	return damaged
+	return rdb.Verify(f, func(int64) {})
 }
 
 // diagnoseCommands checks one of the append-only files, which hold the commands written since the snapshot. It looks
@@ -113,6 +117,7 @@ func (s *Server) diagnoseCommands(ctx context.Context, path string, last bool) e
 			"then start the gateway. Only if that loses too much, restore a backup", path, found.whole, found.size, s.repairCommand(path))
 	}
 
+	_ = os.Remove(s.lock.inventoryPath()) // it may count the incomplete record; the next load takes another
 	if err := cutTail(path, found.whole); err != nil {
 		return explained(err)
 	}
@@ -148,5 +153,6 @@ func (s *Server) repairCommand(part string) string {
 	}
 
 	saved := filepath.Join(s.lock.Path, time.Now().UTC().Format("before-repair-20060102T150405Z"))
-	return fmt.Sprintf("cp -a %s %s && %s --fix %s", ShellWord(filepath.Dir(part)), ShellWord(saved), ShellWord(checker), ShellWord(file))
+	return fmt.Sprintf("cp -a %s %s && rm -f %s && %s --fix %s",
+		ShellWord(filepath.Dir(part)), ShellWord(saved), ShellWord(s.lock.inventoryPath()), ShellWord(checker), ShellWord(file))
 }

@@ -1,6 +1,7 @@
 // Package box runs Valkey or Redis as a child process that keeps its data in one directory:
 //
 //	herald.lock     who uses the directory; it exists while someone does
+//	herald.files    the files and their sizes at the last clean stop (inventory.go)
 //	redis.conf      the operator's settings, optional
 //	herald-redis/   the server's working directory, with its socket and append-only files; mode 0700
 //	replaced-*/     data directories with what a restore has replaced (restore.go)
@@ -107,12 +108,15 @@ func (d *Dir) Contains(path string) (inside, reserved bool) {
 		return false, false
 	}
 	first, _, _ := strings.Cut(rest, string(filepath.Separator))
-	return true, slices.Contains([]string{lockName, lastBackupName, OverrideFile, storeName, pendingName, trialName}, first)
+	return true, slices.Contains([]string{lockName, inventoryName, lastBackupName, OverrideFile, storeName, pendingName, trialName}, first)
 }
 
-// refuseStrayData fails if a directory without data has files of a Redis. The server would ignore or
-// overwrite them, and start empty.
+// refuseStrayData fails if the directory has lost data, or if it has none but has files of a Redis. The server would
+// ignore or overwrite them, and start empty.
 func (d *Dir) refuseStrayData() error {
+	if err := d.CheckLoss(); err != nil {
+		return err
+	}
 	if has, err := d.HasData(); has || err != nil || d.trialOf != nil {
 		return err
 	}

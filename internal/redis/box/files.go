@@ -22,6 +22,13 @@ const tempPrefix = "temp-"
 
 func (d *Dir) manifestPath() string { return filepath.Join(d.Store(), logDir, manifestName) }
 
+func (d *Dir) partPath(name string) string {
+	return filepath.Join(d.Store(), logDir, filepath.Base(name))
+}
+
+// isLater reports whether a has a higher number than b, which is a file of the same kind.
+func isLater(a, b string) bool { return len(a) > len(b) || len(a) == len(b) && a > b }
+
 // parts returns the paths of the append-only file in the order of loading: a snapshot, then commands.
 func (d *Dir) parts() (paths []string) {
 	manifest, err := os.ReadFile(d.manifestPath())
@@ -31,7 +38,7 @@ func (d *Dir) parts() (paths []string) {
 	for line := range strings.Lines(string(manifest)) {
 		// file NAME seq N type b|i|h, where h is history. Newer versions add fields.
 		if f := strings.Fields(line); len(f) >= 6 && f[0] == "file" && f[5] != "h" {
-			paths = append(paths, filepath.Join(d.Store(), logDir, filepath.Base(f[1])))
+			paths = append(paths, d.partPath(f[1]))
 		}
 	}
 	return paths

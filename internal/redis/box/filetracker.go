@@ -110,8 +110,7 @@ func (l *fileTracker) readManifest() bool {
 // has put an old copy of the data in place.
 func (l *fileTracker) follows(last string) bool {
 	for path := range l.parts {
-		later := len(path) > len(last) || (len(path) == len(last) && path > last)
-		if hasCommands(path) && later {
+		if hasCommands(path) && isLater(path, last) {
 			return false
 		}
 	}

@@ -17,25 +17,56 @@ const (
 	copyName   = "herald-temporary"
 )
 
-// ReachToRead is Reach for a command that changes nothing, and also works if the disk has no room at all.
-// A server would exit there as soon as a key expires. So it then loads a copy of the files, in the first of
+// ReachToRead is Reach for a command that changes nothing, and also works if the disk is read-only or has no room at
+// all. A server would exit there as soon as a key expires. So it then loads a copy of the files, in the first of
 // the spare directories that has room.
 func (d *Dir) ReachToRead(ctx context.Context, command string, spare ...string) (*Server, error) {
 	for _, parent := range spare {
 		removeAbandonedCopies(parent)
 	}
 
-	if has, _ := d.HasData(); !has || !diskOf(d.Path, os.Geteuid() == 0).exhausted() { // Reach has the error
-		if s, err := d.Reach(ctx, command, false); !errors.Is(err, errDiskFull) {
+	var cause error
+	switch has, _ := d.HasData(); {
+	case has && diskOf(d.Path, os.Geteuid() == 0).exhausted():
+		cause = errDiskFull
+	case has && d.isReadOnly():
+		if s, _ := d.join(d.holder()); s != nil && s.Holder.Command == Serve {
+			return s, nil
+		} else if s != nil {
+			s.Close()
+		}
+		cause = errUnwritable
+	default:
+		s, err := d.Reach(ctx, command, false)
+		if !errors.Is(err, errDiskFull) && !errors.Is(err, errUnwritable) {
 			return s, err
 		}
-	}
-	for _, parent := range spare {
-		if space := diskOf(parent, false); space.free > d.size()+space.reserve() {
-			return d.reachCopy(ctx, command, parent)
+		cause = errUnwritable
+		if errors.Is(err, errDiskFull) {
+			cause = errDiskFull
 		}
 	}
-	return nil, fmt.Errorf("%s: %w, and a copy needs %s on another: set TMPDIR to a directory there", d.Path, errDiskFull, mebibytes(d.size()))
+
+	if err := d.CheckLoss(); err != nil {
+		return nil, err
+	}
+	for _, parent := range spare {
+		if space := diskOf(parent, false); space.free > d.size()+space.reserve() && canWrite(parent) {
+			s, err := d.reachCopy(ctx, command, parent)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w, and loading a copy has failed: %w", d.Path, cause, err)
+			}
+			return s, nil
+		}
+	}
+	return nil, fmt.Errorf("%s: %w, and a copy needs %s on another: set TMPDIR to a directory there", d.Path, cause, mebibytes(d.size()))
+}
+
+// isReadOnly reports whether the data's owner cannot write to the directory.
+func (d *Dir) isReadOnly() bool {
+	_, err := d.owner()
+
+	return err == nil && (!canWrite(d.Path) || !canWrite(d.Store()))
 }
 
 func (d *Dir) reachCopy(ctx context.Context, command, parent string) (*Server, error) {
@@ -57,7 +88,7 @@ func (d *Dir) reachCopy(ctx context.Context, command, parent string) (*Server, e
 	s, err := d.loadCopy(ctx, command, filepath.Join(path, copyName))
 	if err != nil {
 		remove()
-		return nil, fmt.Errorf("%s: %w, and loading a copy has failed: %w", d.Path, errDiskFull, err)
+		return nil, err
 	}
 
 	stop := s.close

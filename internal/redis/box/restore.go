@@ -134,8 +134,14 @@ func (t *Trial) Commit(ctx context.Context) (kept string, _ error) {
 	if err != nil && !missing(t.real.Store()) {
 		_ = os.Rename(t.real.pendingPath(), t.own.Store()) // the earlier data stays
 	}
+	if err == nil {
+		t.real.takeInventory(false)
+	}
 	return kept, err
 }
+
+// Replaced returns the data directory at a path that Commit has returned.
+func (d *Dir) Replaced(kept string) *Dir { return &Dir{Path: kept, o: d.o} }
 
 // finishRestore does the renames that remain, if any.
 func (l *Lock) finishRestore() (kept string, err error) {

@@ -63,7 +63,7 @@ func TestARestoreThatIsKilledLeavesTheOldDataOrTheNew(t *testing.T) {
 		got := must(ask(s.Address, "GET", "k"))
 		s.Close()
 		kept := must(filepath.Glob(filepath.Join(d.Path, "replaced-*")))
-		if got != want || len(kept) != min(renames, 1) || len(entries(d.Path)) != 1+len(kept) {
+		if got != want || len(kept) != min(renames, 1) || len(entries(d.Path)) != 2+len(kept) { // with the store and the inventory
 			t.Errorf("after %d renames: k is %q, and there are %q", renames, got, entries(d.Path))
 		} else if len(kept) > 0 && run(t, open(t, kept[0], "redis-server"), "GET k") != "old" {
 			t.Errorf("after %d renames: the old data is lost", renames)

@@ -197,6 +197,10 @@ func (s *Server) runChild(ctx context.Context, afterFull bool) error {
 		return refuse("%s has been deleted: put the files back, or restore a backup", s.lock.manifestPath())
 	}
 
+	if err := s.lock.CheckLoss(); err != nil { // since the previous child ran
+		return err
+	}
+
 	store, err := s.lock.claimStore(ctx, s.Address)
 	if err != nil {
 		return err
@@ -212,12 +216,19 @@ func (s *Server) runChild(ctx context.Context, afterFull bool) error {
 	maxMemory, loaded := c.awaitLoaded(ctx, s.Address, s.enter)
 	if loaded {
 		removeLeftovers(leftovers) // not before: data that is refused stays as it is
+		if missing(s.lock.inventoryPath()) {
+			s.lock.takeInventory(true)
+		}
 		s.watch(ctx, c, maxMemory, afterFull)
 	}
 	c.stop()
 
 	if !s.files.inPlace() { // what is there now is not this server's
 		return errors.New(State{Phase: Missing}.Problem())
+	}
+
+	if loaded && c.cmd.ProcessState.Success() {
+		s.lock.takeInventory(false)
 	}
 
 	err = ctx.Err()

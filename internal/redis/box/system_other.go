@@ -19,6 +19,7 @@ const noFollow = 0
 
 func flock(*os.File) error                  { return errUnsupported }
 func isFull(error) bool                     { return false }
+func canWrite(string) bool                  { return false }
 func ownerOf(fs.FileInfo) owner             { return owner{} }
 func diskOf(string, bool) disk              { return disk{} }
 func attributes(owner) *syscall.SysProcAttr { return nil }

@@ -24,6 +24,11 @@ func flock(f *os.File) error {
 
 func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
+func canWrite(path string) bool {
+	const writeAccess = 2
+	return syscall.Access(path, writeAccess) == nil
+}
+
 func ownerOf(info fs.FileInfo) owner {
 	stat := info.Sys().(*syscall.Stat_t)
 	return owner{int(stat.Uid), int(stat.Gid)}
