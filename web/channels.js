@@ -8,7 +8,7 @@ import { isOld, showQueues } from './queues.js';
  * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
  *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
- * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
+ * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, restored?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
  */
 
 /** @type {Record<string, string>} */
@@ -136,18 +136,18 @@ function update(table, ...parts) {
  * sendingOf returns what a list says about the queues, in the form of /sending.json.
  * @param {List} list
  */
-function sendingOf({ channels = [], sendingPaused, notDue, surging, problem }) {
+function sendingOf({ channels = [], sendingPaused, restored, notDue, surging, problem }) {
   const channelPaused = channels.some((c) => c.paused);
-  if (problem) return { paused: sendingPaused, channelPaused, problem };
+  if (problem) return { paused: sendingPaused, restored, channelPaused, problem };
 
   const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));
-  return { paused: Boolean(sendingPaused), channelPaused, notDue, surging, channels: Object.fromEntries(queues) };
+  return { paused: Boolean(sendingPaused), restored, channelPaused, notDue, surging, channels: Object.fromEntries(queues) };
 }
 
 /** @param {List} list */
 function show(list) {
   const channels = (list.channels ?? []).sort((a, b) => channelOrder(a.name, b.name));
-  for (const c of channels) c.held = list.sendingPaused && c.name !== 'webhook';
+  for (const c of channels) c.held = list.sendingPaused && (list.restored || c.name !== 'webhook');
 
   const used = channels.filter((c) => !isUnused(c, list));
   const head = ['Channel', 'State', 'Waiting', 'Failed', 'Sent', 'Details'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));

@@ -27,8 +27,8 @@ import (
 // gateway, it waits up to 30 s for another command that uses the directory.
 //
 // Limit: Some commands need room in TMPDIR. An import copies a pipe there to validate it. If it cannot, records
-// before a bad line may be imported, and the error says so. A backup from a completely full disk loads a temporary
-// copy there, or beside its file.
+// before a bad line may be imported, and the error says so. A backup or export from a read-only or completely
+// full disk loads a temporary copy there. A backup can also put it beside its file.
 //
 // Limit: An interrupted command must be run again. A backup or export leaves the earlier file, also if Redis
 // restarts meanwhile, and the next backup removes the partial one. A restore leaves either the old data or the new.
@@ -37,6 +37,8 @@ import (
 // exportCommand is `gateway export`.
 type exportCommand struct {
 	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to write. Without it, the export goes to standard output."`
+
+	Repair bool `name:"repair" env:"-" help:"Add what \"gateway import --repair\" needs after a restore: suppressions, devices, sessions, logouts and the list of users."`
 }
 
 // importCommand is `gateway import`.
@@ -44,6 +46,7 @@ type importCommand struct {
 	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to read. Without it, the command reads standard input."`
 
 	DryRun bool `name:"dry-run" env:"-" help:"Check the file without storing anything. This prints what would be imported and left out, how much memory it needs, any warnings, and a few rows as the inbox would show them. The exit code is 1 if the real import would stop."`
+	Repair bool `name:"repair" env:"-" help:"After a restore, make users' preferences, mutes, contacts, topics, devices and logins exactly what they are in the file, and erase the users whom it lacks. This also replaces what users have set themselves. Write the file with \"gateway export --repair\", from the data that the restore has replaced. Without --data, this also pauses sending."`
 }
 
 const backupHelp = `The command needs REDIS_URL or --data. Run it with the same settings as the gateway, which "gateway serve --help" lists.`
@@ -74,6 +77,10 @@ func (c exportCommand) run(cfg *app.Config) int {
 	showsLines := c.File == "-" && onTerminal(os.Stdout) // a bar would garble them
 	var warnings []string
 	code := runBackup(cfg, "Exported", !showsLines, func(b *commands.Backup, _ *progressBar) (string, error) {
+		if c.Repair {
+			b.ForRepair()
+		}
+
 		written, kept, err := c.export(b)
 		for _, record := range written.Damaged {
 			warnings = append(warnings, "left out "+record)
@@ -89,7 +96,7 @@ func (c exportCommand) run(cfg *app.Config) int {
 		}
 		return b.Describe(written.Summary), err
 	})
-	if code == 0 {
+	if code == 0 && !c.Repair {
 		warnings = append(warnings, notExported)
 	}
 	for _, w := range warnings {
@@ -187,6 +194,9 @@ func (c importCommand) run(cfg *app.Config) int {
 		}
 		defer func() { _ = file.Close() }()
 
+		if c.Repair {
+			return b.Repair(context.Background(), file, c.DryRun)
+		}
 		if !c.DryRun {
 			return b.Import(context.Background(), file)
 		}

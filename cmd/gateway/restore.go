@@ -17,19 +17,21 @@ import (
 // restoreCommand is `gateway restore`.
 type restoreCommand struct {
 	File string `arg:"" env:"-" help:"The RDB file to restore, or - to read it from standard input."`
+
+	Resume bool `name:"resume" env:"-" help:"Do not pause sending. Use this if nothing has happened since the backup, as when you move to another server."`
 }
 
 // Help implements kong.HelpProvider.
 func (restoreCommand) Help() string {
 	return `Stop the gateway first, and name its data directory with --data. The command checks the backup before it changes anything, and keeps the data that it replaces.
 
-A restore undoes every change since the backup, including changes to devices, unsubscribes, erasures and logouts. When the command finishes, follow the steps that it prints. They show you how to repair the data and then start the gateway with HERALD_SENDING=paused.`
+A restore undoes every change since the backup, including changes to devices, unsubscribes, erasures and logouts. So it pauses all sending, webhooks included, until you run "gateway sending resume". When the command finishes, follow the steps that it prints. They show you how to repair the data first.`
 }
 
 func (c restoreCommand) run(cfg *app.Config) int {
 	return onDir(cfg, func(ctx context.Context, dir *box.Dir, bar *progressBar) error {
 		began := time.Now()
-		result := &restored{dir: dir.Path, prefix: cfg.KeyPrefix}
+		result := &restored{dir: dir.Path, prefix: cfg.KeyPrefix, paused: !c.Resume}
 
 		err := c.restore(ctx, dir, result, bar)
 		bar.clear()
@@ -70,6 +72,7 @@ func (c restoreCommand) restore(ctx context.Context, dir *box.Dir, result *resto
 		return err
 	}
 
+	var mark string
 	err = trial.Load(ctx, func(socket string) (err error) {
 		result.census, err = backup.TakeCensus(ctx, socket, bar.show)
 		if err != nil {
@@ -78,16 +81,36 @@ func (c restoreCommand) restore(ctx context.Context, dir *box.Dir, result *resto
 		if result.census.Empty() {
 			return fmt.Errorf("%s has no data", name)
 		}
+		if result.census.Foreign() {
+			return fmt.Errorf("%s has only another program's keys: name a file that gateway backup wrote, or a snapshot of Herald's Redis", name)
+		}
 
 		result.from = result.census.KeyspaceFor(result.prefix)
-		return backup.Adopt(ctx, socket, result.from)
+		mark, err = result.census.Adopt(ctx, socket, result.from, result.paused)
+		return err
 	})
 	if err := errors.Join(err, ctx.Err()); err != nil {
 		return err
 	}
 
+	if dir.CheckLoss() != nil { // what is left may have the mark, but lack older opt-outs
+		mark = ""
+	}
+
 	result.kept, err = trial.Commit(ctx)
-	return err
+	if err != nil || result.kept == "" {
+		return err
+	}
+
+	server, err := dir.Replaced(result.kept).ReachToRead(ctx, "restore", os.TempDir())
+	_, result.unreadable = errors.AsType[*box.RefusedError](err)
+	result.unreadable = result.unreadable || errors.Is(err, box.ErrNoData)
+	if err == nil {
+		result.descends = backup.Descends(ctx, server.Address, result.from, mark)
+		server.Close()
+	}
+
+	return nil
 }
 
 func (c restoreCommand) open() (_ io.ReadCloser, name string, _ error) {

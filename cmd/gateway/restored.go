@@ -23,6 +23,10 @@ type restored struct {
 	census *backup.Census
 	from   redisx.Keyspace // the database and key prefix of the data in the file
 	kept   string          // the directory with the replaced data, or ""
+
+	paused     bool // the restore has paused sending
+	unreadable bool // the replaced data cannot be loaded
+	descends   bool // the replaced data descends from the backup
 }
 
 const undone = `Everything since %s is undone:
@@ -37,29 +41,41 @@ const undone = `Everything since %s is undone:
 
 const nextSteps = `
 %s
-To repair the data before anything is sent:
+%s
   1. %s
-  2. Start the gateway with HERALD_SENDING=paused. On a staging copy, leave it so and stop here.
-  3. Repeat the erasures (DELETE /users/<id>), logouts, and removals of contacts, devices and
-     topic members since the backup, from your app's records.
-  4. Resume: restart the gateway without HERALD_SENDING.
-
+  2. Start the gateway. On a staging copy, always set HERALD_SENDING=paused, and stop here.
 `
 
+const (
+	isPaused  = "Sending is paused, webhooks included. Repair the data before you resume:"
+	notPaused = "Sending is not paused. If anything has happened since the backup, repair the data first:"
+
+	repeatStep = `  3. Repeat the erasures (DELETE /users/<id>), logouts, and removals of contacts, devices and
+     topic members since the backup, from your app's records.
+`
+	resumeStep = "  %d. Resume sending on the dashboard, or run: %s sending resume\n"
+)
+
 const somePending = `Pending: %s.
-What is pending is sent again when a gateway starts, even to users who have since unsubscribed
-or been erased.`
+What is pending may have gone out since the backup, and would then be sent again.`
 
-const nonePending = `Pending: nothing.
-New notifications can still reach users who have since unsubscribed or been erased.`
+const nonePending = "Pending: nothing."
 
-// importReplaced is the advice for recovering users' settings from the data that the restore has replaced. It tells the
-// operator to export to a file and then import that file, before starting the gateway, because the machine may not have
-// enough memory to run two Redis servers at once.
-const importReplaced = `Before you start the gateway, bring back unsubscribes, preferences, contacts and memberships:
+// The advice for recovering users' choices from the data that the restore has replaced. It tells the operator to export
+// to a file and then import that file, before starting the gateway, because the machine may not have enough memory to
+// run two Redis servers at once.
+const (
+	repairFromReplaced = `Before you start the gateway, bring back users' choices, devices, logouts and erasures:
+       %[1]s export --repair %[2]s %[4]s && %[1]s import --repair %[3]s %[4]s
+     If you are restoring to undo such a change, leave out both --repair flags: the import
+     then removes nothing. On a staging copy, skip this step.`
+
+	importReplaced = `Before you start the gateway, bring back unsubscribes, preferences, contacts and memberships:
        %[1]s export %[2]s %[4]s && %[1]s import %[3]s %[4]s
-     If the replaced data is unreadable or wrong, set the unsubscribes from your app's records
-     in step 3 instead. On a staging copy, skip this step.`
+     This removes nothing, because the replaced data is not known to descend from the backup.
+     If that data is wrong, set the unsubscribes from your app's records in step 3 instead.
+     On a staging copy, skip this step.`
+)
 
 const withoutReplaced = `Bring back the unsubscribes: import a newer export if you have one, or set them from your
      app's records in step 3.`
@@ -79,19 +95,49 @@ func (r *restored) print(took time.Duration) {
 		pending = fmt.Sprintf(somePending, list)
 	}
 
-	if r.kept == "" {
-		fmt.Fprintf(os.Stderr, nextSteps, pending, withoutReplaced)
+	program := invocation(os.Args[0])
+	r.printSteps(program, pending)
+
+	switch {
+	case r.kept == "":
 		note("%s had no data. If you meant to replace a gateway's data, check --data.", r.dir)
-	} else {
-		program := invocation(os.Args[0])
-		export := box.ShellWord(filepath.Join(r.kept, "export.jsonl"))
-		step := fmt.Sprintf(importReplaced, program, r.flags(r.kept), r.flags(r.dir), export)
-		fmt.Fprintf(os.Stderr, nextSteps, pending, step)
+	case r.unreadable:
+		note("The earlier data cannot be loaded. Its files are kept in %s until you delete them.", r.kept)
+	default:
+		if all, _ := filepath.Glob(filepath.Join(r.dir, "replaced-*")); len(all) > 1 {
+			note("If you have just restored another backup without repairing it, export the directory that that restore named.")
+		}
 		note("The earlier data is kept in %s until you delete it. To go back:", r.kept)
-		note("  %[1]s backup --data %[2]s - | %[1]s restore --data %[3]s -", program, box.ShellWord(r.kept), box.ShellWord(r.dir))
+		note("  %[1]s backup --data %[2]s - | %[1]s restore --resume --data %[3]s -", program, box.ShellWord(r.kept), box.ShellWord(r.dir))
 	}
 
 	r.printWarnings()
+}
+
+func (r *restored) printSteps(program, pending string) {
+	state, advice := notPaused, importReplaced
+	if r.paused {
+		state = isPaused
+	}
+	if r.descends {
+		advice = repairFromReplaced
+	}
+
+	repair := withoutReplaced
+	if r.kept != "" && !r.unreadable {
+		repair = fmt.Sprintf(advice, program, r.flags(r.kept), r.flags(r.dir), box.ShellWord(filepath.Join(r.kept, "export.jsonl")))
+	}
+	fmt.Fprintf(os.Stderr, nextSteps, pending, state, repair)
+
+	last := 3
+	if !r.descends {
+		fmt.Fprint(os.Stderr, repeatStep)
+		last++
+	}
+	if r.paused {
+		fmt.Fprintf(os.Stderr, resumeStep, last, program)
+	}
+	fmt.Fprintln(os.Stderr)
 }
 
 // flags returns the --data and --key-prefix flags for a suggested command that works on the data in dir. It takes the

@@ -136,6 +136,8 @@ func (c backupCommand) write(ctx context.Context, dir *box.Dir, path string, bar
 		return saved, "", fmt.Errorf("%s %w, only a gateway's own keys: check the path; nothing was written", dir.Path, box.ErrNoData)
 	}
 
+	_ = census.Mark(ctx, server.Address) // a backup without a mark of its own is better than none
+
 	if c.File == "-" {
 		saved, err = save(ctx, server, census, os.Stdout, bar)
 		return saved, "", err

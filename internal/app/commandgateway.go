@@ -3,10 +3,13 @@ package app
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 
 	"herald/internal/operate/bodies"
 	"herald/internal/operate/retention"
+	"herald/internal/server/api"
+	"herald/internal/server/api/module"
 )
 
 // CommandGateway is a gateway that a command-line tool builds to work on a deployment's data. It opens no port and
@@ -38,6 +41,15 @@ func (v *CommandGateway) Enforcer() (*retention.Enforcer, retention.Policy, erro
 
 // Bodies returns the sweeper that deletes unneeded email bodies.
 func (v *CommandGateway) Bodies() *bodies.Sweeper { return v.g.bodies }
+
+// EraseUser does what DELETE /users/<id> does to the stored data. It asks no node to close the user's connections,
+// because the nodes that restored data lists may be long gone.
+func (v *CommandGateway) EraseUser(ctx context.Context, userID string) error {
+	closesConnections := func(m module.Module) bool { return m.EraseStage == module.Connections }
+	modules := slices.DeleteFunc(slices.Clone(v.g.modules), closesConnections)
+
+	return api.Eraser(v.g.broker, modules)(ctx, userID)
+}
 
 // ServeAdmin serves the admin routes until ctx ends and l is closed.
 func (v *CommandGateway) ServeAdmin(ctx context.Context, l net.Listener) {

@@ -19,7 +19,7 @@ func dashboard(g *Gateway) module.Module {
 		Limits: map[string]admin.Limit{"publish": l.publishes, "workspace": l.workspaces, "connect": l.refused, "user-connect": l.connects, "connect-rate": l.rate},
 		Redis:  g.sampler, RedisCalls: g.connector.Calls, Latency: g.latency, Explainer: g.explainer,
 		Broadcasts: g.broadcasts, Fallback: g.fallback, Webhooks: g.webhooks, Modules: g.modules, Auth: g.credentials.auth,
-		Refusals: l.refused, WrongKey: g.server.WrongKey, Handle: g.server.HandleAdmin, SendingPaused: g.sending.Paused, Surging: g.sendingDeps().HasSpike,
+		Refusals: l.refused, WrongKey: g.server.WrongKey, Handle: g.server.HandleAdmin, Sending: g.sending.Cached, Surging: g.sendingDeps().HasSpike,
 		ChannelLabels: g.channelLabels,
 	}, admin.Options{
 		Listen: g.cfg.AdminListen, Level: g.cfg.Level, Version: g.o.Version, Keys: g.keys, Log: g.log,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"time"
 
@@ -149,7 +150,12 @@ func (c *Config) ReachData(ctx context.Context, create bool, changed func(box.St
 	if err != nil {
 		return nil, err
 	}
-	if c.reached, err = dir.Reach(ctx, c.Command, create); err != nil {
+	if c.Command == "export" {
+		c.reached, err = dir.ReachToRead(ctx, c.Command, os.TempDir())
+	} else {
+		c.reached, err = dir.Reach(ctx, c.Command, create)
+	}
+	if err != nil {
 		c.unreached = fmt.Errorf("HERALD_DATA: %w", err)
 		return nil, c.unreached
 	}

@@ -45,7 +45,7 @@ func sendingState(g *Gateway) module.Module {
 	g.flows = sourcestats.New(g.commands, g.keys, g.budget)
 	g.sending = sendcontrol.New(g.commands, g.keys, g.budget, func(paused bool) {
 		if paused {
-			g.log.Warn(api.SharedPause + "; " + resumeAdvice)
+			g.log.Warn(api.SharedPause(g.sending.Cached()) + "; " + resumeAdvice)
 		} else {
 			g.log.Info("sending has resumed")
 		}
@@ -160,7 +160,7 @@ func (s *sendingSettings) storedFindings(rdb redisx.Commands, keys redisx.Keyspa
 
 	state, err := sendcontrol.New(rdb, keys, timeout, nil).Refresh(context.Background())
 	if err == nil && state.Paused { // doctor's other checks report a Redis failure
-		findings = append(findings, redisinfo.Finding{Name: "sending", Level: redisinfo.Warn, Text: api.SharedPause, Advice: resumeAdvice})
+		findings = append(findings, redisinfo.Finding{Name: "sending", Level: redisinfo.Warn, Text: api.SharedPause(state), Advice: resumeAdvice})
 	}
 
 	return findings

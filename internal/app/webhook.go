@@ -74,7 +74,7 @@ func (s *webhookSettings) Module(g *Gateway) (module.Module, error) {
 		},
 		Outbox: outbox.Options{
 			Keys: g.keys, Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal, While: inbox.Keys{Keyspace: g.keys}.State,
-			Paused: g.cfg.sendingPaused(),
+			Paused: g.cfg.sendingPaused(), Held: func() bool { return g.sending.MustHoldWebhooks() },
 		},
 	})
 	m := api.Webhooks(g.webhooks)

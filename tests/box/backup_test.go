@@ -128,7 +128,7 @@ func backUpUnderLoad(t *testing.T, program string) {
 	for name, restore := range map[string]func(more []string) []string{
 		"a new directory": func(more []string) []string {
 			env := settings(t, filepath.Join(t.TempDir(), "new", "data"), program, more...)
-			out := command(t, env, 0, "Restored", "restore", file)
+			out := command(t, env, 0, "Restored", "restore", "--resume", file)
 			for _, word := range []string{"Devices", "Unsubscribes", "Erasures", "Logouts", "sent again", "gap"} {
 				if !strings.Contains(out, word) {
 					t.Errorf("nothing about %s:\n%s", word, out)
@@ -173,10 +173,11 @@ func TestABadFileChangesNothing(t *testing.T) {
 		"":                                        "is empty",
 		`{"type":"herald","version":1}`:           "gateway import",
 		packed.String():                           "gzip",
-		"REDIS0010" + end:                         "has no data",
-		"REDIS0079\x00\x01k\x01v" + end:           "newer version",
-		"REDIS0010\x00\x01k\x20v" + end:           "truncated", // its last bytes look like an end
-		"REDIS0010\x63\x01k\x01v" + end:           "cannot load the file",
+		"REDIS0010\x00\x01k\x01v\x00\x09session:a\x01v" + end: "another program's keys",
+		"REDIS0010" + end:                                          "has no data",
+		"REDIS0079\x00\x01k\x01v" + end:                            "newer version",
+		"REDIS0010\x00\x01k\x20v" + end:                            "truncated", // its last bytes look like an end
+		"REDIS0010\x63\x01k\x01v" + end:                            "cannot load the file",
 		"VALKEY080\xfa\x0avalkey-ver\x059.0.0\x00\x01k\x01v" + end: "which Valkey 9.0.0 wrote",
 	} {
 		command(t, env, 1, want, "restore", writeTemp(t, content))
@@ -314,7 +315,13 @@ func TestAnInterruptedCommandLeavesNothing(t *testing.T) {
 	check(t, os.WriteFile(filepath.Join(dir, "redis.conf"), []byte("rdb-key-save-delay 900000"), 0o600))
 	before, copied := tree(t, root), filepath.Join(fresh, "herald-restoring", "*", "*", "*.rdb")
 	out := interrupt(t, env, syscall.SIGINT, file+".partial-*", "backup", file) + interrupt(t, env, syscall.SIGINT, copied, "restore", "-", "--data", fresh)
-	if after := tree(t, root); !maps.Equal(before, after) || strings.Count(out, "interrupted") != 2 {
+	after := tree(t, root)
+	for path := range before { // a backup adds its mark to the data before it takes the snapshot
+		if strings.HasSuffix(path, ".incr.aof") && strings.HasPrefix(after[path], before[path]) || filepath.Base(path) == "herald.files" {
+			after[path] = before[path]
+		}
+	}
+	if !maps.Equal(before, after) || strings.Count(out, "interrupted") != 2 {
 		t.Errorf("%s\nthe files were %.20q, and are %.20q", out, before, after)
 	}
 	interrupt(t, env, syscall.SIGKILL, copied, "restore", "-", "--data", fresh)

@@ -70,11 +70,9 @@ func TestAFullDirectoryFitsItsMachine(t *testing.T) {
 	phase("export and import", func() { c.shell(step(t, advice, `1\. .*\n(.*)`)) })
 
 	phase("start paused, erase and resume", func() {
-		c.g = gatewaytest.Start(t, append(c.env, step(t, advice, `2\. Start the gateway with (\w+=\w+)`))...)
-		backend(t, c.g, "DELETE", "/users/u2", "")
-		c.g.Stop()
-
 		c.g = gatewaytest.Start(t, c.env...)
+		backend(t, c.g, "DELETE", "/users/u2", "")
+		backend(t, c.g, "POST", "/sending/resume", "")
 		if contact := backend(t, c.g, "GET", "/users/u1/contact", ""); !strings.Contains(contact, "new@") {
 			t.Errorf("the contact is %s", contact)
 		}

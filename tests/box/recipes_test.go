@@ -85,11 +85,8 @@ func TestIntegrationFollowingTheStepsOfARestore(t *testing.T) {
 			t.Fatalf("%v: %v\n%s", shell, err, out)
 		}
 
-		g := gatewaytest.Start(t, append(s.env, step(t, advice, `2\. Start the gateway with (\w+=\w+)`))...)
-		backend(t, g, "DELETE", step(t, advice, `3\. .*DELETE (\S+)<id>`)+"erased", "")
-		g.Stop()
-
-		g = gatewaytest.Start(t, s.env...)
+		g := gatewaytest.Start(t, s.env...)
+		command(t, s.env, 0, "resumed", append(strings.Fields(step(t, advice, `3\. .* (sending resume)`)), "--url", g.URL)...)
 		s.backUpWhen(t, s.env, `"contact":2,"fallbacks":1,`) // no e-mails are left between these fields
 		g.Stop()
 
@@ -104,7 +101,8 @@ func TestIntegrationAStagingCopySendsNothing(t *testing.T) {
 	staging := append(s.env, "HERALD_DATA="+filepath.Join(t.TempDir(), "staging"))
 
 	advice := command(t, staging, 0, "Pending: 3 emails", "restore", s.file)
-	s.gateway = gatewaytest.Start(t, append(staging, step(t, advice, `with (\w+=\w+)\. On a staging copy`))...)
+	s.gateway = gatewaytest.Start(t, append(staging, step(t, advice, `On a staging copy, always set (\w+=\w+)`))...)
+	backend(t, s.gateway, "POST", "/sending/resume", "")
 	s.publish("loyal", "1s")
 	s.backUpWhen(t, staging, `"emails":4,`)
 

@@ -46,8 +46,8 @@ func TestRunItInOneContainer(t *testing.T) {
 	if !strings.Contains(inbox, "Before the backup") || strings.Contains(inbox, "After the backup") {
 		t.Errorf("the restored inbox is %s", inbox)
 	}
-	if health := string(c.gateway.Do("GET", "/health", "").Body); !strings.Contains(health, `"paused"`) {
-		t.Errorf("sending is not paused: %s", health)
+	if sending := c.gateway.Backend("GET", "/sending", "").Body; !strings.Contains(sending, `"paused":true`) {
+		t.Errorf("sending is not paused: %s", sending)
 	}
 
 	if contact := string(c.gateway.Backend("GET", "/users/alice/contact", "").Body); !strings.Contains(contact, "new@example.com") {

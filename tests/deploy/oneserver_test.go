@@ -61,6 +61,9 @@ func TestRunItOnOneServer(t *testing.T) {
 	s.follow("Load the settings")
 	s.follow("1. Replace the data")
 	s.follow("2. Repair what has changed since the backup")
+	await.True(t, "sending is paused", func() bool {
+		return strings.Contains(s.gateway.Do("GET", "/health", "").Body, "a backup was restored")
+	})
 	s.follow("3. Resume sending")
 	if inbox := s.expectInbox(first); strings.Contains(inbox, later) {
 		t.Errorf("the restore has kept a later notification: %s", inbox)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -66,7 +67,19 @@ func (s *stage) backUpAndRestore(t *testing.T, writer, reader string) {
 	s.compareCounts(t, file, reader)
 
 	s.useNewDataDirectory(t)
-	s.command(t, reader, "restore", file)
+	s.restore(t, reader, file)
+}
+
+// restore restores a backup without pausing sending, as the releases up to 0.13.0 did.
+func (s *stage) restore(t *testing.T, program, file string) {
+	t.Helper()
+
+	args := []string{"restore", file}
+	if strings.Contains(string(output(t, exec.CommandContext(t.Context(), program, "restore", "--help"))), "--resume") {
+		args = append(args, "--resume")
+	}
+
+	s.command(t, program, args...)
 }
 
 // command runs a command that must succeed.

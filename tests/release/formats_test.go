@@ -121,7 +121,7 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 	case "backup":
 		s.useNewDataDirectory(t)
 		s.moveClock(t, ahead)
-		s.command(t, program, "restore", filepath.Join(dir, snapshotName))
+		s.restore(t, program, filepath.Join(dir, snapshotName))
 	}
 
 	s.program = program

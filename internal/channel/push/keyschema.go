@@ -7,17 +7,17 @@ import (
 
 var (
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "user:{id}:push", Type: keyschema.Hash, Ends: keyschema.AfterTime, OwnErase: true,
+		Name: "user:{id}:push", Type: keyschema.Hash, Ends: keyschema.AfterTime, OwnErase: true, Repaired: true,
 		Counted: keyschema.Noun{One: "user with Web Push", Many: "users with Web Push"},
 		Doc:     "id → a browser's subscription to Web Push, as JSON",
 		Shows:   keyschema.Each("browsers", showReceiver),
 	})
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "push:login:<handle>", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Name: "push:login:<handle>", Type: keyschema.String, Ends: keyschema.AfterTime, Repaired: true,
 		Doc: "id of the subscription that a session made",
 	})
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "push:owner:<id>", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Name: "push:owner:<id>", Type: keyschema.String, Ends: keyschema.AfterTime, Repaired: true,
 		Doc: "who subscribed an endpoint last, and when (ms)",
 	})
 	_ = delayed.Declare(delayed.Declaration{
@@ -31,17 +31,17 @@ var (
 
 	// The remaining keys belong to the Registry that stores mobile devices.
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "user:{id}:mobile1", Type: keyschema.Hash, Ends: keyschema.AfterTime, OwnErase: true,
+		Name: "user:{id}:mobile1", Type: keyschema.Hash, Ends: keyschema.AfterTime, OwnErase: true, Repaired: true,
 		Counted: keyschema.Noun{One: "user with mobile devices", Many: "users with mobile devices"},
 		Doc:     "id → a [mobile device](mobile-push.md) with its token, as JSON; 270 days",
 		Shows:   keyschema.Each("phones", showReceiver),
 	})
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "mobile1:login:<handle>", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Name: "mobile1:login:<handle>", Type: keyschema.String, Ends: keyschema.AfterTime, Repaired: true,
 		Doc: "id of the mobile device that a session registered",
 	})
 	_ = keyschema.Declare(keyschema.Family{
-		Name: "mobile1:owner:<id>", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Name: "mobile1:owner:<id>", Type: keyschema.String, Ends: keyschema.AfterTime, Repaired: true,
 		Doc: "who registered a token last, and when (ms)",
 	})
 	_ = delayed.Declare(delayed.Declaration{

@@ -106,6 +106,7 @@ type Options struct {
 	Keys       redisx.Keyspace // names of the keys
 	Log        *slog.Logger    // default: discarded
 	Paused     bool            // this node stores items and gives up old ones, but sends none
+	Held       func() bool     // reports that the same applies for now; optional
 
 	OnGiveUp func(it Item, reason error) // for each item that is too old or too many; may take as long as a call to Redis; optional
 	Turn     func(shard int) int         // this node's place among those that look for what others left; default: always 0
@@ -211,7 +212,7 @@ func New(rdb redisx.Commands, name string, send Send, o Options) *Outbox {
 	b.runner = due.New(rdb, b.dueKey, b.claim, due.Options{
 		Concurrent: o.Concurrent, Limit: func() int { return b.throttle.concurrency(o.Concurrent) }, Lease: o.Lease,
 		Budget: o.Budget, Recheck: o.Recheck, Pending: pending, Turn: o.Turn, Log: o.Log, Late: "items of the outbox " + name + " are delayed",
-		Share: max(o.Concurrent/due.Shards, 1), Paused: o.Paused, WhilePaused: b.expire, OutagePause: outagePause,
+		Share: max(o.Concurrent/due.Shards, 1), Paused: o.Paused, Held: o.Held, WhilePaused: b.expire, OutagePause: outagePause,
 	})
 	return b
 }

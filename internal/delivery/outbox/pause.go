@@ -71,7 +71,7 @@ func (b *Outbox) expire(ctx context.Context, shard int) error {
 	}
 
 	reason := errPaused
-	if b.o.Paused {
+	if b.o.Paused || b.Pause() == 0 {
 		reason = errSendingPaused
 	}
 	for _, it := range b.remove(ctx, old) {

@@ -14,6 +14,7 @@ import (
 	"crypto/rand"
 	"embed"
 	"errors"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -68,8 +69,8 @@ type Store struct {
 	changed func(paused bool)
 
 	// key names the Redis hash that holds the state. Its field "version" holds a random string that every change
-	// replaces, and "paused" is "1" during a pause. Each discard has a field named by Discard.field, whose value is
-	// Discard.Before.
+	// replaces, and "paused" is "1" during a pause, or restoredPause and a time. Each discard has a field named by
+	// Discard.field, whose value is Discard.Before.
 	key string
 
 	refreshing sync.Mutex                // held during a refresh, so that an older state cannot replace a newer one
@@ -178,6 +179,13 @@ func (s *Store) MustHold() bool {
 	return err != nil || state.Paused
 }
 
+// MustHoldWebhooks is MustHold for webhooks, which only the pause after a restore holds.
+func (s *Store) MustHoldWebhooks() bool {
+	state, err := s.current(context.Background())
+
+	return err != nil || state.Restored()
+}
+
 // Discarded reports whether a discard covers the notification with this frame, according to this node's copy of the
 // state. locked has the same meaning as in State.DiscardsOf.
 func (s *Store) Discarded(ctx context.Context, frame string, locked bool) (bool, error) {
@@ -194,6 +202,19 @@ func (s *Store) Paused() bool { return s.Cached().Paused }
 
 // SetPaused begins or ends the pause.
 func (s *Store) SetPaused(ctx context.Context, paused bool) error {
+	if paused {
+		return s.storePause(ctx, "1")
+	}
+
+	return s.storePause(ctx, "")
+}
+
+// PauseAfterRestore begins a pause that also holds webhooks. Release 0.13.0 takes it for an ordinary pause.
+func (s *Store) PauseAfterRestore(ctx context.Context) error {
+	return s.storePause(ctx, restoredPause+strconv.FormatInt(time.Now().UnixMilli(), 10))
+}
+
+func (s *Store) storePause(ctx context.Context, value string) error {
 	// This node notices a resume by comparing the new state with its earlier copy, so make sure that it has a copy.
 	if s.state.Load() == nil {
 		_, _ = s.Refresh(ctx)
@@ -202,7 +223,7 @@ func (s *Store) SetPaused(ctx context.Context, paused bool) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), redisx.Flag(paused)).Err(); err != nil {
+	if err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), value).Err(); err != nil {
 		return redisx.Unavailable("store the pause", err)
 	}
 
@@ -242,7 +263,7 @@ func (s *Store) Problem() string {
 	case !s.failing.Load():
 		return ""
 	case s.state.Load() == nil:
-		return "this node cannot read the pause from Redis, so it sends no email or push notification"
+		return "this node cannot read the pause from Redis, so it sends no email, push notification or webhook"
 	default:
 		return "this node cannot read the pause from Redis, so it goes by what it last knew"
 	}

@@ -56,14 +56,25 @@ func (d Discard) field() string {
 
 // State holds the operator's pause and discards. It is immutable. The zero value holds back nothing.
 type State struct {
-	Paused bool
+	Paused     bool
+	RestoredAt int64 // the time of the restore that began the pause, in Unix ms; 0 for any other pause
 
 	version  string
 	discards map[Selector][]Discard
 }
 
+// restoredPause precedes State.RestoredAt in the field "paused".
+const restoredPause = "restored "
+
+// Restored reports whether sending is paused because a backup was restored.
+func (s *State) Restored() bool { return s.RestoredAt != 0 }
+
 func parseState(fields map[string]string) *State {
 	s := &State{Paused: fields["paused"] != "", version: fields["version"], discards: map[Selector][]Discard{}}
+
+	if at, ok := strings.CutPrefix(fields["paused"], restoredPause); ok {
+		s.RestoredAt, _ = strconv.ParseInt(at, 10, 64) // otherwise it is an ordinary pause
+	}
 
 	for field, value := range fields {
 		var d Discard

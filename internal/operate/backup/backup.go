@@ -29,6 +29,8 @@
 // On a Cluster an export reads all shards. It fails instead of replacing an earlier file if a shard has
 // no records, but the file has some for five users or topics that belong there.
 //
+// After a restore, an export and an import can repair the data (repair.go).
+//
 // An import also takes notifications from another system (history.go).
 //
 // The package also counts what the server of a data directory holds (census.go).
@@ -88,6 +90,9 @@ type Progress struct {
 
 // Backup exports and imports one deployment's data. It is not safe for concurrent use.
 type Backup struct {
+	// ForRepair makes Export add the records that Repair needs.
+	ForRepair bool
+
 	rdb     redisx.Commands
 	o       Options
 	kinds   []kind
@@ -123,6 +128,7 @@ func New(rdb redisx.Commands, o Options) *Backup {
 	b := &Backup{rdb: rdb, o: o}
 	b.kinds = b.ownKinds()
 	b.addEntryKinds()
+	b.kinds = append(b.kinds, userKind, keyKind)
 
 	return b
 }

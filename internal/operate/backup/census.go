@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
@@ -21,6 +22,7 @@ type Census struct {
 	Keyspaces map[redisx.Keyspace]Counts // where gateways have stored something
 
 	databases []int // those with more than housekeeping, in ascending order
+	familiar  bool  // some key can only be a gateway's
 }
 
 func connect(socket string, db int) *redis.Client {
@@ -75,6 +77,7 @@ func (c *Census) scan(ctx context.Context, socket string, db int, report func())
 		}
 
 		c.Keys += int64(len(keys))
+		c.familiar = c.familiar || slices.ContainsFunc(keys, isOnlyOurs)
 		if !slices.Contains(c.databases, db) && slices.ContainsFunc(keys, isData) {
 			c.databases = append(c.databases, db)
 		}
@@ -134,6 +137,9 @@ func (c *Census) add(keys redisx.Keyspace, category string, n int64) {
 // Empty reports whether the server has only what a gateway writes by itself.
 func (c *Census) Empty() bool { return len(c.databases) == 0 }
 
+// Foreign reports whether all keys are another program's.
+func (c *Census) Foreign() bool { return !c.familiar && len(c.Keyspaces) == 0 }
+
 // Counts returns the sum over all key prefixes in a database.
 func (c *Census) Counts(db int) Counts {
 	sum := Counts{}
@@ -168,21 +174,33 @@ func (c *Census) KeyspaceFor(prefix string) redisx.Keyspace {
 	return all[0]
 }
 
-// Adopt prepares a keyspace of a loaded backup for a gateway with --data: it moves the keys to database 0, and
-// records that the backup's nodes have stopped. No gateway may be using the server.
-func Adopt(ctx context.Context, socket string, keys redisx.Keyspace) error {
+// Adopt prepares a keyspace of a loaded backup for a gateway with --data: it moves the keys to database 0, records that
+// the backup's nodes have stopped, and pauses sending if asked to. It returns the backup's mark for Descends. No
+// gateway may be using the server.
+func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace, pause bool) (mark string, _ error) {
 	client := connect(socket, 0)
 	defer func() { _ = client.Close() }()
 
 	if keys.DB != 0 {
 		if err := client.Do(ctx, "SWAPDB", 0, keys.DB).Err(); err != nil {
-			return fmt.Errorf("move database %d to database 0: %w", keys.DB, err)
+			return "", fmt.Errorf("move database %d to database 0: %w", keys.DB, err)
 		}
 	}
 
 	if err := membership.MarkAllStopped(ctx, client, redisx.Keyspace{Prefix: keys.Prefix}); err != nil {
-		return fmt.Errorf("mark the backup's nodes as stopped: %w", err)
+		return "", fmt.Errorf("mark the backup's nodes as stopped: %w", err)
 	}
 
-	return nil
+	for other := range c.Keyspaces { // the gateway may have another key prefix than this command
+		if !pause || other.DB != keys.DB {
+			continue
+		}
+		if err := sendcontrol.New(client, other, time.Minute, nil).PauseAfterRestore(ctx); err != nil {
+			return "", err
+		}
+	}
+
+	newest, err := newestMark(ctx, client, keys)
+
+	return newest.Member.(string), err
 }

@@ -16,6 +16,13 @@ func isData(key string) bool {
 	return f == nil || !f.Housekeeping
 }
 
+// isOnlyOurs reports whether no other program would choose a key's name, unlike session:… or lock:….
+func isOnlyOurs(key string) bool {
+	f, _ := keyschema.Find(key)
+
+	return f != nil && strings.HasPrefix(f.Name, "herald:")
+}
+
 // counter says how to count a Redis key. The key adds base to the category's total. If command is set, it is run on the
 // key, and its reply is added too.
 type counter struct {

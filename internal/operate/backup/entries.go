@@ -101,7 +101,7 @@ func (e entries) export(ctx context.Context, userIDs []string, write writer) err
 	return nil
 }
 
-func (e entries) expires() bool { return e.family.Ends != keyschema.AtErasure }
+func (e entries) expires() bool { return e.family == nil || e.family.Ends != keyschema.AtErasure }
 
 // readEnds returns the expiry time of each key that has one, and Redis's current time. Both are in Unix ms.
 func (e entries) readEnds(ctx context.Context, keys []string) (ends map[string]int64, now int64, _ error) {

@@ -42,7 +42,7 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (Exported, error) {
 	if err != nil {
 		return Exported{}, err
 	}
-	e := exporter{Backup: b, out: bufio.NewWriterSize(w, 64<<10), progress: Progress{Phase: "exporting"}, workspaceKeys: map[string]bool{}}
+	e := exporter{Backup: b, out: bufio.NewWriterSize(w, 64<<10), progress: Progress{Phase: "exporting"}, workspaceKeys: map[string]bool{}, users: map[string]bool{}}
 	e.Exported = Exported{Summary: Summary{}, damagedKeys: map[string]bool{}, shards: map[string]bool{}}
 	before := make([]serverState, len(servers))
 	for i, server := range servers {
@@ -144,6 +144,7 @@ type exporter struct {
 	progress Progress
 
 	workspaceKeys map[string]bool // of recipients.WorkspacesFamily, which have been exported
+	users         map[string]bool // who has a userRecord
 }
 
 // scan exports what one server has. It looks at all keys, because one pass then serves every kind.
@@ -157,6 +158,11 @@ func (e *exporter) scan(ctx context.Context, server redisx.Commands) error {
 		wanted := e.withWorkspaceKeys(keys)
 		for _, k := range e.kinds {
 			if err := e.exportKind(ctx, k, wanted); err != nil {
+				return err
+			}
+		}
+		if e.ForRepair {
+			if err := e.exportForRepair(ctx, keys); err != nil {
 				return err
 			}
 		}
@@ -194,18 +200,21 @@ func (e *exporter) exportKind(ctx context.Context, k kind, keys []string) error 
 	if owners == nil {
 		return nil
 	}
-	return k.export(ctx, owners, func(owner string, record any) error {
-		if err := e.encode(k, record); err != nil {
-			e.skip(k, keyOf[owner], err)
-			return nil
-		}
-		e.Summary[k.name]++
-		if e.progress.Records++; e.progress.Records%batch == 0 {
-			e.o.Progress(e.progress)
-		}
-		_, err := e.out.Write(e.line.Bytes())
-		return err
-	})
+	return k.export(ctx, owners, func(owner string, record any) error { return e.write(k, keyOf[owner], record) })
+}
+
+// write writes a record of a key, or notes that it is damaged.
+func (e *exporter) write(k kind, key string, record any) error {
+	if err := e.encode(k, record); err != nil {
+		e.skip(k, key, err)
+		return nil
+	}
+	e.Summary[k.name]++
+	if e.progress.Records++; e.progress.Records%batch == 0 {
+		e.o.Progress(e.progress)
+	}
+	_, err := e.out.Write(e.line.Bytes())
+	return err
 }
 
 // encode puts a record into e.line. It fails if an import would reject that, and with it the whole file.

@@ -227,7 +227,7 @@ func (b *Backup) storeAll(ctx context.Context, r io.Reader, kinds []kind, size i
 	}
 
 	err := b.pass(r, kinds, &progress, func(k *kind, record any) error {
-		if !wanted(k, record) {
+		if k.store == nil || !wanted(k, record) {
 			return nil
 		}
 

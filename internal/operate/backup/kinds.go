@@ -31,8 +31,11 @@ type kind struct {
 	parse func(*line) (record any)
 	// warnings returns what the HTTP API would say about a record that parse has returned.
 	warnings func(record any) []string
-	// store writes records that parse has returned, in order. It must be safe to repeat.
+	// store writes records that parse has returned, in order. It must be safe to repeat. It is nil if an import
+	// ignores the records.
 	store func(ctx context.Context, records []any) error
+	// checkLimits fails if store would stop at a limit. It gets all of a file's records of this kind. Optional.
+	checkLimits func(ctx context.Context, records []any) error
 }
 
 type writer func(owner string, record any) error

@@ -13,6 +13,7 @@ import (
 
 	"herald/internal/notify"
 	"herald/internal/recipients"
+	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 )
 
@@ -25,6 +26,7 @@ func (m mutes) kind() kind {
 	k.noun = "mute"
 	k.parse = m.parse
 	k.store = m.store
+	k.checkLimits = m.checkLimits
 
 	return k
 }
@@ -55,54 +57,72 @@ func mutedResource(r entry) (notify.Thing, error) {
 }
 
 func (m mutes) store(ctx context.Context, records []any) error {
-	added := map[string]map[notify.Thing]bool{} // the resources that each user's records mute
-	var userIDs, keys []string
-	for _, record := range records {
-		r := record.(entry)
-		if added[r.UserID] == nil {
-			added[r.UserID] = map[notify.Thing]bool{}
-			userIDs = append(userIDs, r.UserID)
-			keys = append(keys, m.family.Of(m.o.Keys, r.UserID))
-		}
-
-		resource, _ := mutedResource(r) // cannot fail, because parse has checked it
-		added[r.UserID][resource] = true
-	}
-
-	within, cancel := context.WithTimeout(ctx, m.o.Budget)
-	defer cancel()
-
-	counts := make([]*redis.IntCmd, len(keys))
-	redisx.PipelineEach(within, m.rdb, keys, func(p redisx.Pipeline, i int) { counts[i] = p.ZCard(within, keys[i]) })
-
-	for i, userID := range userIDs {
-		if err := counts[i].Err(); err != nil {
-			return redisx.Unavailable("count mutes", err)
-		}
-		if err := m.checkLimit(ctx, userID, int(counts[i].Val()), added[userID]); err != nil {
-			return err
-		}
+	if err := m.checkLimits(ctx, records); err != nil { // a pipe may not have been checked
+		return err
 	}
 
 	return m.entries.store(ctx, records)
 }
 
-// checkLimit fails if the added mutes would take a user beyond recipients.MaxMutes. has is the number of mutes that the
-// user already has.
-func (m mutes) checkLimit(ctx context.Context, userID string, has int, added map[notify.Thing]bool) error {
-	if has+len(added) <= recipients.MaxMutes {
-		return nil
+func (m mutes) checkLimits(ctx context.Context, records []any) error {
+	added := map[string][]string{}
+	for _, record := range records {
+		r := record.(entry)
+		added[r.UserID] = append(added[r.UserID], r.Field)
 	}
 
-	store := recipients.NewStore(m.rdb, m.o.Keys, m.o.Budget)
-	present, err := store.MutesAmong(ctx, userID, slices.Collect(maps.Keys(added)))
-	if err != nil {
-		return err
-	}
-
-	if has+len(added)-len(present) > recipients.MaxMutes {
+	userID, err := m.firstOverLimit(ctx, m.family, added, recipients.MaxMutes)
+	if userID != "" {
 		return fmt.Errorf("user %q would have more than %d mutes, which is the limit: end some, or remove them from the file", userID, recipients.MaxMutes)
 	}
 
-	return nil
+	return err
+}
+
+// firstOverLimit returns a user whose hash or sorted set would have more than limit entries with the added ones, or "".
+func (b *Backup) firstOverLimit(ctx context.Context, f *keyschema.Family, added map[string][]string, limit int) (string, error) {
+	for userIDs := range slices.Chunk(slices.Sorted(maps.Keys(added)), batch) {
+		keys := make([]string, len(userIDs))
+		for i, userID := range userIDs {
+			keys[i] = f.Of(b.o.Keys, userID)
+		}
+
+		within, cancel := context.WithTimeout(ctx, b.o.Budget)
+		counts := make([]*redis.IntCmd, len(keys))
+		redisx.PipelineEach(within, b.rdb, keys, func(p redisx.Pipeline, i int) {
+			if f.Type == keyschema.Hash {
+				counts[i] = p.HLen(within, keys[i])
+			} else {
+				counts[i] = p.ZCard(within, keys[i])
+			}
+		})
+		cancel()
+
+		for i, userID := range userIDs {
+			stored, err := int(counts[i].Val()), counts[i].Err()
+			if err != nil {
+				return "", redisx.Unavailable("count "+f.Suffix(), err)
+			}
+			if stored+len(added[userID]) <= limit {
+				continue
+			}
+
+			words, err := entries{b, f}.read(ctx, keys[i])
+			if err != nil {
+				return "", redisx.Unavailable("read "+f.Suffix(), err)
+			}
+
+			names := slices.Clone(added[userID])
+			for pair := range slices.Chunk(words, 2) {
+				names = append(names, pair[0])
+			}
+
+			slices.Sort(names)
+			if len(slices.Compact(names)) > max(limit, stored) {
+				return userID, nil
+			}
+		}
+	}
+
+	return "", nil
 }

@@ -49,6 +49,7 @@ func (b *Backup) check(ctx context.Context, r io.Reader, size int64, h *history)
 	plan := &Plan{Records: Summary{}}
 	rows := &planner{h: h, rdb: b.rdb, users: map[userHash]*userPlan{}}
 	progress := Progress{Phase: "checking", Total: size}
+	limited := map[string][]any{} // by kind
 
 	err := b.pass(r, b.kindsWith(h), &progress, func(k *kind, record any) error {
 		b.doubts.add(k.warnings(record))
@@ -56,7 +57,12 @@ func (b *Backup) check(ctx context.Context, r io.Reader, size int64, h *history)
 		if row, ok := record.(*inbox.ImportRow); ok {
 			return rows.add(ctx, row)
 		}
-		plan.Records[k.name]++
+		if k.store != nil {
+			plan.Records[k.name]++
+		}
+		if k.checkLimits != nil {
+			limited[k.name] = append(limited[k.name], record)
+		}
 
 		return ctx.Err()
 	})
@@ -65,6 +71,14 @@ func (b *Backup) check(ctx context.Context, r io.Reader, size int64, h *history)
 	}
 	if err := rows.flush(ctx); err != nil {
 		return nil, err
+	}
+
+	for _, k := range b.kinds {
+		if records := limited[k.name]; records != nil {
+			if err := k.checkLimits(ctx, records); err != nil {
+				return nil, err
+			}
+		}
 	}
 
 	plan.size = progress.Done

@@ -148,6 +148,22 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 
 			return append(topics.Doubts("workspace", r.Workspace), aboutUser(r.UserID, r.Preferences.Warnings())...)
 		},
+		checkLimits: func(ctx context.Context, records []any) error {
+			added := map[string][]string{}
+			for _, parsed := range records {
+				r := parsed.(record)
+				if len(r.Preferences.Unsubscribed) == 0 && !r.Preferences.Empty() { // an unsubscribe is stored beyond the limit
+					added[r.UserID] = append(added[r.UserID], r.Workspace)
+				}
+			}
+
+			userID, err := b.firstOverLimit(ctx, recipients.WorkspacesFamily, added, recipients.MaxWorkspaces)
+			if userID != "" {
+				return fmt.Errorf("user %q would have preferences for more than %d workspaces, which is the limit: remove some from the file", userID, recipients.MaxWorkspaces)
+			}
+
+			return err
+		},
 		store: func(ctx context.Context, records []any) error {
 			for _, parsed := range records {
 				r := parsed.(record)

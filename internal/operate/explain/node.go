@@ -93,5 +93,6 @@ func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 		f.sending.add(a)
 	}
 	f.sending.shared = e.Sending != nil && e.Sending.Paused()
+	f.sending.restored = f.sending.shared && e.Sending.Cached().Restored()
 	return f
 }

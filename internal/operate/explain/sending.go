@@ -14,6 +14,7 @@ import (
 type sendingPauses struct {
 	nodes, paused int
 	shared        bool // POST /sending/pause has paused all nodes
+	restored      bool // a restore has, which also holds webhooks
 }
 
 func (p *sendingPauses) add(a membership.Answer) {
@@ -30,7 +31,9 @@ func (p *sendingPauses) add(a membership.Answer) {
 func (p *sendingPauses) allPaused() bool { return p.paused > 0 && p.paused == p.nodes }
 
 // sharedHolds reports whether a channel's messages are held back because the operator has paused sending on all nodes.
-func (p *sendingPauses) sharedHolds(channel string) bool { return p.shared && via.Of(channel).Personal }
+func (p *sendingPauses) sharedHolds(channel string) bool {
+	return p.restored || (p.shared && via.Of(channel).Personal)
+}
 
 // withNextProbe adds the time of the next probe to the step of a message that waits for a paused channel. A probe is a
 // trial delivery that tests whether the channel works again.
@@ -69,7 +72,12 @@ func (p *sendingPauses) explain(channel string, s Step) Step {
 	var remedy string
 
 	if p.sharedHolds(channel) {
-		s.Detail += " The operator has paused email and push notifications. It is checked again when sending resumes."
+		cause := " The operator has paused email and push notifications."
+		if p.restored {
+			cause = " Sending is paused because a backup was restored."
+		}
+
+		s.Detail += cause + " It is checked again when sending resumes."
 		remedy = "To resume sending, use the dashboard, or run gateway sending resume."
 	}
 

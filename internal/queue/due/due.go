@@ -83,7 +83,7 @@ type Options struct {
 	// Held reports that the runner must claim nothing for now. It is asked again every second. Optional, and only with
 	// Concurrent.
 	Held func() bool
-	// WhilePaused is, with Paused, called instead of Claim for a shard that has due jobs; optional.
+	// WhilePaused is, with Paused or Held, called instead of Claim for a shard that has due jobs; optional.
 	WhilePaused func(ctx context.Context, shard int) error
 
 	// Concurrent is the number of jobs that run at the same time. With 0, the jobs of one Redis server

@@ -197,7 +197,7 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 	for n := 0; n < cmp.Or(r.o.Share, r.o.Concurrent); {
 		if r.o.Held != nil && r.o.Held() {
 			r.Visit(shard, time.Now().Add(retryPause))
-			return nil
+			return r.skipJobs(ctx, shard)
 		}
 
 		if r.o.Limit()-len(r.slots) < MaxClaims { // jobs that are about to end make room for a larger claim

@@ -6,7 +6,7 @@ import "herald/internal/redis/keyschema"
 // counts as empty.
 var (
 	indexFamily = keyschema.Declare(keyschema.Family{
-		Name: "addresses1:{shard}", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Housekeeping: true,
+		Name: "addresses1:{shard}", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Housekeeping: true, Repaired: true,
 		Doc: "the users who have a contact, scored by 31 bits of a hash of the address; 64 shards, chosen by the user's id",
 	})
 	stateFamily = keyschema.Declare(keyschema.Family{

@@ -6,7 +6,7 @@ var (
 	// MembersFamily has its own format in export files (see package backup). An import rebuilds each user's list of
 	// topics from it.
 	MembersFamily = keyschema.Declare(keyschema.Family{
-		Name: "topic:{name}:members", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Exported: true,
+		Name: "topic:{name}:members", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Exported: true, Repaired: true,
 		Doc: "user ids, all with score 0; `name` is encoded like `id`",
 	})
 	leavingFamily = keyschema.Declare(keyschema.Family{
@@ -27,7 +27,7 @@ var (
 		Shows: keyschema.Each("deletedTopics", showTopic),
 	})
 	topicsFamily = keyschema.Declare(keyschema.Family{
-		Name: "user:{id}:topics", Type: keyschema.ZSet, Ends: keyschema.AtErasure, OwnErase: true,
+		Name: "user:{id}:topics", Type: keyschema.ZSet, Ends: keyschema.AtErasure, OwnErase: true, Repaired: true,
 		Counted: keyschema.Noun{One: "user in topics", Many: "users in topics"},
 		Doc:     "the user's [topics](topics.md), and after a failure perhaps others",
 		Shows:   keyschema.Each("topics", showTopic),

@@ -36,6 +36,9 @@ type Family struct {
 	// string, hash, set or sorted set of UTF-8 text. The export uses the key's suffix as the type of its records, so
 	// the suffix can never change afterwards. An export has no notifications, so this is rarely useful with WithItem.
 	Exported bool
+	// Repaired means that the keys say who may be reached or log in, so a restore must not take them back in time.
+	// `gateway import --repair` makes them what they were in the replaced data. They cannot be lists or streams.
+	Repaired bool
 	// Counted makes a backup count the keys of this family, which must belong to users. If the keys are streams, their
 	// entries are counted instead. The field's value is the noun that is printed with the count. A backup warns if the
 	// count has dropped by half.

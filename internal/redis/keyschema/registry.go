@@ -62,7 +62,7 @@ func (f *Family) check() error {
 		return errors.New("WithItem needs a hash or a zset")
 	case f.Ends == WithScores && f.Type != ZSet:
 		return errors.New("WithScores needs a zset")
-	case f.Exported && (f.Type == List || f.Type == Stream):
+	case (f.Exported || f.Repaired) && (f.Type == List || f.Type == Stream):
 		return errors.New("a list or a stream cannot be exported, because a second import would repeat its entries")
 	case !ofUser && (f.Ends == WithItem || f.OwnErase || f.Counted != Noun{}):
 		return errors.New("the options WithItem, OwnErase and Counted need a name that begins with a user's id")

@@ -40,6 +40,7 @@ import (
 	"herald/internal/base/histogram"
 	"herald/internal/base/recent"
 	"herald/internal/channel/webhook"
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/fallback"
 	"herald/internal/operate/explain"
 	"herald/internal/publishing/broadcast"
@@ -94,7 +95,7 @@ type Deps struct {
 	Auth       *auth.Authenticator // checks API keys; optional
 	Refusals   *limiter.Refusals   // counts unknown keys; optional
 
-	SendingPaused func() bool                // reports the pause of all nodes; optional
+	Sending       func() *sendcontrol.State  // returns the pause of all nodes; optional
 	Surging       func(context.Context) bool // reports that a flow has far more recipients than usual; optional
 	ChannelLabels func() map[string]string   // returns the labels of custom channels, by name; optional
 	WrongKey      func(client netip.Addr)    // is told of each request with an unknown API key; optional

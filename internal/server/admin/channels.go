@@ -40,6 +40,7 @@ type channelList struct {
 	NotDue int64 `json:"notDue"` // as in GET /sending
 
 	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
+	Restored      bool `json:"restored,omitempty"`      // a restore has begun that pause
 	Surging       bool `json:"surging,omitempty"`
 }
 
@@ -70,7 +71,10 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 
-	list.SendingPaused = a.SendingPaused != nil && a.SendingPaused()
+	if a.Sending != nil {
+		state := a.Sending()
+		list.SendingPaused, list.Restored = state.Paused, state.Restored()
+	}
 
 	err := a.addWaiting(r.Context(), &list)
 	if err == nil {

@@ -29,23 +29,35 @@ import (
 // Limit: An erasure can be slow when many fallbacks are pending, because it sometimes has to read other users'
 // entries. It does so in small steps, between which Redis serves other requests.
 
-// Erasure serves DELETE /users/<id>, which runs the modules' erase steps stage by stage, and then removes
-// the user's other declared keys.
-func Erasure(b *broker.Broker, modules []module.Module) module.Module {
+// Eraser returns a function that runs the modules' erase steps stage by stage, and then removes the user's other
+// declared keys.
+func Eraser(b *broker.Broker, modules []module.Module) func(ctx context.Context, userID string) error {
 	log := module.Module{EraseStage: module.Log, Erase: func(ctx context.Context, userID string) error {
 		return eraseLog(ctx, b.Boxes(), modules, userID)
 	}}
 	byStage := func(a, b module.Module) int { return cmp.Compare(a.EraseStage, b.EraseStage) }
 	others := module.Module{EraseStage: module.Remains, Erase: b.Boxes().EraseOthers}
 	steps := slices.SortedStableFunc(slices.Values(append(slices.Clip(modules), log, others)), byStage)
-	erase := func(r module.Request, userID string) (any, error) {
+
+	return func(ctx context.Context, userID string) error {
 		for _, m := range steps {
 			if m.Erase == nil {
 				continue
 			}
-			if err := m.Erase(r.Context(), userID); err != nil {
-				return nil, err
+			if err := m.Erase(ctx, userID); err != nil {
+				return err
 			}
+		}
+		return nil
+	}
+}
+
+// Erasure serves DELETE /users/<id>.
+func Erasure(b *broker.Broker, modules []module.Module) module.Module {
+	eraseUser := Eraser(b, modules)
+	erase := func(r module.Request, userID string) (any, error) {
+		if err := eraseUser(r.Context(), userID); err != nil {
+			return nil, err
 		}
 		return struct {
 			Erased bool `json:"erased"`

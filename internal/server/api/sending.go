@@ -18,11 +18,17 @@ import (
 	"herald/internal/server/api/module"
 )
 
-// The descriptions of the two kinds of pause: one node's setting, and the operator's pause for all nodes.
-const (
-	SendingPaused = "HERALD_SENDING=paused: this node sends no email, push notification, badge or webhook"
-	SharedPause   = "sending is paused: no node sends email, push notifications or badges"
-)
+// SendingPaused describes the pause of one node.
+const SendingPaused = "HERALD_SENDING=paused: this node sends no email, push notification, badge or webhook"
+
+// SharedPause describes the pause of all nodes.
+func SharedPause(state *sendcontrol.State) string {
+	if state.Restored() {
+		return "sending is paused because a backup was restored: no node sends email, push notifications, badges or webhooks"
+	}
+
+	return "sending is paused: no node sends email, push notifications or badges"
+}
 
 var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
 
@@ -65,7 +71,7 @@ func Sending(d SendingDeps) module.Module {
 			case d.NodePaused:
 				fields["sending"] = map[string]string{"status": "paused", "detail": SendingPaused}
 			case d.Store.Paused():
-				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(SharedPause+"; "+d.Store.Problem(), "; ")}
+				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(SharedPause(d.Store.Cached())+"; "+d.Store.Problem(), "; ")}
 			case d.Store.Problem() != "":
 				fields["sending"] = map[string]string{"status": "failing", "detail": d.Store.Problem()}
 			}

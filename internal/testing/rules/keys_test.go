@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	_ "herald/internal/app" // links every package that declares keys
+	_ "herald/internal/app"            // links every package that declares keys
+	_ "herald/internal/operate/backup" // declares a key that only commands write
 	"herald/internal/redis/keyschema"
 )
 

@@ -18,7 +18,7 @@ var (
 		Shows: keyschema.Nothing("it is a lock"),
 	})
 	strikeFamily = keyschema.Declare(keyschema.Family{
-		Name: "user:{id}:strike1", Type: keyschema.String, Ends: keyschema.AfterTime, Life: strikeTTL,
+		Name: "user:{id}:strike1", Type: keyschema.String, Ends: keyschema.AfterTime, Life: strikeTTL, Repaired: true,
 		Doc:   "a [bounce](bounces.md#when-herald-suppresses-an-address) that takes a second one to suppress the address, which is hashed",
 		Shows: keyschema.Each("emails", showStrike),
 	})

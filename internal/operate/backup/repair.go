@@ -1,0 +1,235 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/recipients"
+	"herald/internal/redis/janitor"
+	"herald/internal/redis/redisx"
+)
+
+// Repair makes the keys of restored data that are keyschema.Family.Repaired what they were in the replaced data, and
+// erases whoever was erased there. An erasure leaves no record, so it shows only as a user who is missing, or whose
+// history begins later than in the backup. Each step is safe to repeat.
+type Repair struct {
+	// Erased lists the users whom Run erases.
+	Erased []string
+
+	b      *Backup
+	file   replay
+	keys   map[string]bool // of the file; true once Run has removed the restored key
+	stale  []string        // keys that the file lacks
+	paused bool            // by a restore
+}
+
+var errUnrelated = errors.New("it would erase most users, so the file is probably not from the data that the restore has replaced: " +
+	"import it without --repair, which removes nothing")
+
+// PlanRepair checks a file that Export has written with ForRepair, and compares it with the data. It writes nothing.
+// The caller must call Close.
+func (b *Backup) PlanRepair(ctx context.Context, r io.Reader) (*Repair, error) {
+	file, ok := newReplay(r)
+	if !ok {
+		return nil, errors.New("a repair reads its input twice: name a file instead of a pipe")
+	}
+
+	repair := &Repair{b: b, file: file, keys: map[string]bool{}}
+
+	err := repair.plan(ctx)
+	if err != nil {
+		repair.Close()
+		return nil, err
+	}
+
+	return repair, nil
+}
+
+// Close releases the copy of a pipe.
+func (r *Repair) Close() { r.file.close() }
+
+func (r *Repair) plan(ctx context.Context) error {
+	b := r.b
+
+	sending, err := sendcontrol.New(b.rdb, b.o.Keys, b.o.Budget, nil).Refresh(ctx)
+	if err != nil {
+		return err
+	}
+
+	r.paused = sending.Restored()
+
+	mark, err := newestMark(ctx, b.rdb, b.o.Keys)
+	if err != nil {
+		return redisx.Unavailable("read the marks of backups", err)
+	}
+
+	historyFrom, descends, err := r.readFile(mark.Member.(string))
+	if err != nil {
+		return err
+	}
+
+	if !descends && mark.Member != "" && !r.paused {
+		return errors.New("this data has moved on since the file was written, so a repair would undo newer choices: import the file without --repair")
+	}
+
+	users := map[string]bool{}
+	err = janitor.Scan(ctx, b.rdb, b.o.Keys.Key("*"), janitor.Options{Budget: b.o.Budget, Pause: time.Microsecond}, func(keys []string) error {
+		found, err := b.newUsers(ctx, keys, users)
+		if err != nil {
+			return err
+		}
+
+		for _, u := range found {
+			from, exists := historyFrom[u.userID]
+			isNew := r.paused && u.oldest > sending.RestoredAt
+			cameBack := u.oldest != 0 && u.oldest < from
+
+			if !isNew && (!exists || cameBack) {
+				r.Erased = append(r.Erased, u.userID)
+			}
+		}
+
+		keys, err = b.copiedKeys(ctx, keys)
+		r.stale = append(r.stale, slices.DeleteFunc(keys, func(key string) bool {
+			_, inFile := r.keys[key]
+			return inFile || key == marksFamily.Key(b.o.Keys)
+		})...)
+
+		return err
+	})
+	if err == nil && !descends && 2*len(r.Erased) > len(users) {
+		return errUnrelated
+	}
+
+	return err
+}
+
+// readFile returns each user's HistoryFrom, and whether the file has the mark of a backup.
+func (r *Repair) readFile(mark string) (historyFrom map[string]int64, hasMark bool, _ error) {
+	historyFrom = map[string]int64{}
+	progress := Progress{Phase: "checking", Total: r.file.size}
+
+	err := r.b.pass(r.file.first, r.b.kinds, &progress, func(_ *kind, record any) error {
+		switch record := record.(type) {
+		case userRecord:
+			historyFrom[record.UserID] = record.HistoryFrom
+		case keyRecord:
+			r.keys[r.b.o.Keys.Key(record.Key)] = false
+			if record.Key == marksFamily.Name {
+				hasMark = hasMark || slices.ContainsFunc(record.Values, func(value []byte) bool { return string(value) == mark })
+			}
+		}
+
+		return nil
+	})
+	if err == nil && len(historyFrom)+len(r.keys) == 0 {
+		err = errors.New("the file has nothing for a repair: write it with gateway export --repair")
+	}
+
+	return historyFrom, hasMark, err
+}
+
+// Pause pauses sending as a restore does, unless one has.
+func (r *Repair) Pause(ctx context.Context) error {
+	if r.paused {
+		return nil
+	}
+
+	return sendcontrol.New(r.b.rdb, r.b.o.Keys, r.b.o.Budget, nil).PauseAfterRestore(ctx)
+}
+
+// Run repairs the data. The erasures come first, because an erased user may have come back with new preferences.
+func (r *Repair) Run(ctx context.Context, erase func(ctx context.Context, userID string) error) error {
+	for i, userID := range r.Erased {
+		r.b.o.Progress(Progress{Phase: "erasing", Done: int64(i), Total: int64(len(r.Erased))})
+
+		err := erase(ctx, userID)
+		if err != nil {
+			return fmt.Errorf("erase a user: %w", err)
+		}
+	}
+
+	for keys := range slices.Chunk(r.stale, batch) {
+		err := r.send(ctx, func(ctx context.Context, p redisx.Pipeline) {
+			for _, key := range keys {
+				p.Unlink(ctx, key)
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	err := r.file.rewind()
+	if err != nil {
+		return err
+	}
+
+	kinds := slices.Clone(r.b.kinds)
+	for i := range kinds {
+		kinds[i].store = r.storeKeys
+	}
+
+	_, err = r.b.storeRecords(ctx, r.file.second, kinds, r.file.size, func(k *kind, _ any) bool { return k.name == keyKind.name })
+
+	return err
+}
+
+func (r *Repair) storeKeys(ctx context.Context, records []any) error {
+	return r.send(ctx, func(ctx context.Context, p redisx.Pipeline) {
+		for _, record := range records {
+			r.queueKey(ctx, p, record.(keyRecord))
+		}
+	})
+}
+
+func (r *Repair) queueKey(ctx context.Context, p redisx.Pipeline, record keyRecord) {
+	space := r.b.o.Keys
+	key := space.Key(record.Key)
+	family := copiedFamily(record.Key, "")
+
+	if family == marksFamily { // the restored notifications do not descend from later backups
+		return
+	}
+
+	if !r.keys[key] {
+		r.keys[key] = true
+		p.Unlink(ctx, key)
+	}
+
+	for pair := range slices.Chunk(record.Values, 2) {
+		entries{r.b, family}.add(ctx, p, key, entry{Field: string(pair[0]), Value: string(pair[1])})
+	}
+
+	if record.ExpiresAt != 0 {
+		p.PExpireAt(ctx, key, time.UnixMilli(record.ExpiresAt))
+	}
+
+	userID, _, _ := space.CutUserKey(key)
+	switch family {
+	case recipients.PreferencesFamily:
+		recipients.NoteCopied(ctx, p, space, userID, string(record.Values[1]))
+	case recipients.WorkspacesFamily:
+		recipients.NoteCopied(ctx, p, space, userID, "")
+	}
+}
+
+func (r *Repair) send(ctx context.Context, queue func(context.Context, redisx.Pipeline)) error {
+	ctx, cancel := context.WithTimeout(ctx, r.b.o.Budget)
+	defer cancel()
+
+	pipe := redisx.NewPipeline(r.b.rdb)
+	queue(ctx, pipe)
+
+	_, err := pipe.Exec(ctx)
+	if err != nil {
+		return redisx.Unavailable("repair keys", err)
+	}
+
+	return nil
+}
