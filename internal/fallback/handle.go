@@ -151,8 +151,10 @@ func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
 	if err == nil && t.awaitsAck {
 		return t.retryAfter(ackTime)
 	}
+
+	var later []retry
 	if err == nil {
-		verdicts, err = f.sharePlaces(ctx, t, verdicts)
+		verdicts, later, err = f.sharePlaces(ctx, t, verdicts)
 	}
 	if err == nil {
 		err = f.joinWindows(ctx, t, verdicts)
@@ -165,7 +167,7 @@ func (f *Fallback) handleTask(ctx context.Context, t *task) []delayed.Next {
 	t.Digest = 0 // what is left is sent at once, also when it is retried
 
 	var next []delayed.Next
-	for _, r := range f.reach(ctx, t, verdicts) {
+	for _, r := range append(f.reach(ctx, t, verdicts), later...) {
 		if f.retryInOrder(ctx, t, verdicts, r) {
 			continue
 		}

@@ -21,44 +21,62 @@ import (
 // takes a place too, because a node of release 0.13.0 drops the entry of a replaced notification without a trace.
 const holdTime = 10 * time.Minute
 
-// sharePlaces returns the verdicts without those whose series has a place already where they would wait. So an alert
-// that keeps repeating does not fill the queues. The entry of the newest notification always takes a place of its own.
-func (f *Fallback) sharePlaces(ctx context.Context, t *task, verdicts []*sendpolicy.Verdict) ([]*sendpolicy.Verdict, error) {
-	var left []*sendpolicy.Verdict
+// The entry of the newest notification relies on no other for good. But after maxOthers entries have come to a place, it
+// first waits for lookAgain, by which time a fast alert has replaced it.
+const (
+	maxOthers = 10
+	lookAgain = time.Minute
+)
 
+// sharePlaces returns the verdicts without those whose series has a place already where they would wait. So an alert
+// that keeps repeating does not fill the queues.
+func (f *Fallback) sharePlaces(ctx context.Context, t *task, verdicts []*sendpolicy.Verdict) (left []*sendpolicy.Verdict, later []retry, _ error) {
 	for _, v := range verdicts {
 		waits := v.Action == delivery.Wait || (v.Action == delivery.Send && !named(t.channels, v.Channel.Name).takes(t.overdue()))
-		shared := false
-
-		if waits && v.Waiter != nil && !v.Waiter.IsRetry {
-			err := f.boxes.ChangeWait(ctx, v.Series, v.Waiter.Channel, func(w *inbox.Wait) { shared = takePlace(w, v) })
-			if err != nil {
-				return nil, err
-			}
+		if !waits || v.Waiter == nil || v.Waiter.IsRetry {
+			left = append(left, v)
+			continue
 		}
 
-		if !shared {
+		var wait inbox.Wait
+
+		err := f.boxes.ChangeWait(ctx, v.Series, v.Waiter.Channel, func(w *inbox.Wait) {
+			takePlace(w, v)
+			wait = *w
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+
+		switch id := v.Waiter.ID; {
+		case id == wait.Holder || id == wait.Owner:
+			left = append(left, v)
+		case id != v.ID:
+			// It was replaced, and the holder sends its message.
+		case wait.Others > maxOthers && t.overdue() < lookAgain && v.Reason != sendpolicy.InDigest: // a window prunes its members
+			later = append(later, retry{via: v.Channel.Name, after: lookAgain})
+		default:
 			left = append(left, v)
 		}
 	}
 
-	return left, nil
+	return left, later, nil
 }
 
-// takePlace notes that a verdict's entry waits, and reports whether an earlier one can wait for it.
-func takePlace(w *inbox.Wait, v *sendpolicy.Verdict) (shared bool) {
+// takePlace notes that a verdict's entry waits. It becomes the holder, unless a recent one waits for the same reason.
+func takePlace(w *inbox.Wait, v *sendpolicy.Verdict) {
 	id := v.Waiter.ID
 	place := fmt.Sprint(v.Reason, int(v.Urgency))
 	isHeld := w.Holder > w.Ended && w.Place == place && int64(id-w.Holder) < holdTime.Milliseconds()
 
 	w.Due = max(w.Due, id)
+	w.Others++
 
 	if !isHeld {
 		w.Holder = id
 		w.Place = place
+		w.Others = 0
 	}
-
-	return id != w.Holder && id != w.Owner && id != v.ID
 }
 
 // claimWaits keeps the other entries of the items' series from sending the same notifications. It reports false if one

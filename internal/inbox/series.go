@@ -34,6 +34,7 @@ type Wait struct {
 	Due    notify.ID `json:"d,omitzero"` // the newest entry that relies on an earlier one to send its message
 	Holder notify.ID `json:"h,omitzero"` // an entry that has a place in a queue, a digest or quiet hours
 	Place  string    `json:"p,omitzero"` // why Holder waits
+	Others int       `json:"n,omitzero"` // how many entries have come to that place since
 }
 
 // Covers reports whether another entry has dealt with the message of the entry id.

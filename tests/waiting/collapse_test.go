@@ -1,6 +1,8 @@
 package waiting
 
 import (
+	"maps"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -8,15 +10,19 @@ import (
 	"herald/tests/model/site"
 )
 
+var pushTag = regexp.MustCompile(`"tag":"[^"]+"`)
+
 func TestACollapseKeyWorksWithinOneWorkspace(t *testing.T) {
 	t.Parallel()
 
 	d := start(t, site.Options{})
+	d.AddBrowser("ana")
+
 	workspaces := []string{`null`, `"acme"`, `"beta"`}
 
 	for range 2 {
 		for _, workspace := range workspaces {
-			d.notify(`"message":"Build failed","collapseKey":"build","workspace":`+workspace, byEmail)
+			d.notify(`"message":"Build failed","collapseKey":"build","workspace":`+workspace, `"fallback":{"after":30,"via":["email","webpush"]}`)
 		}
 
 		d.pass(time.Minute)
@@ -37,9 +43,16 @@ func TestACollapseKeyWorksWithinOneWorkspace(t *testing.T) {
 		threads[m.Header.Get("References")]++
 	}
 
-	for root, n := range threads {
-		if n != 2 {
-			t.Errorf("the thread %q has %d emails, want 2", root, n)
+	tags := map[string]int{}
+	for _, m := range d.Received() {
+		if m.Channel == "webpush" {
+			tags[pushTag.FindString(m.Text)]++
+		}
+	}
+
+	for _, counts := range []map[string]int{threads, tags} {
+		if !slices.Equal(slices.Collect(maps.Values(counts)), []int{2, 2, 2}) {
+			t.Errorf("want two messages for each workspace, got %v", counts)
 		}
 	}
 }

@@ -353,3 +353,41 @@ func TestAHeldAlertTakesLittleRoom(t *testing.T) {
 	a.expect("email", "150")
 	a.expect("sms", "150")
 }
+
+func TestAnAlertWithAShortDelayTakesLittleRoom(t *testing.T) {
+	a := startAlert(t, site.Options{}, `"fallback":{"after":1,"via":["email"]}`)
+	a.prefer(`{"quietHours":{"from":"11:00","to":"18:00","timezone":"UTC"}}`)
+
+	for range 30 {
+		a.send()
+		a.pass(time.Second)
+	}
+
+	a.pass(2 * time.Minute)
+
+	if n := a.Redis().ZCard(t.Context(), "user:{ana}:postponed").Val(); n == 0 || n > 15 {
+		t.Errorf("%d messages wait for the end of quiet hours", n)
+	}
+
+	a.pass(7 * time.Hour)
+	a.expect("email", "30")
+}
+
+func TestARetryForOneBrowserLeavesTheReplacementToAll(t *testing.T) {
+	a := startAlert(t, site.Options{}, `"fallback":{"after":"5h","via":["webpush"]}`)
+	a.AddBrowser("ana")
+	a.AddBrowser("ana")
+	a.Busy("webpush", true)
+
+	a.repeat(2)
+	a.pass(5 * time.Hour)
+	a.expect("webpush", "2")
+
+	a.repeat(1)
+	a.Busy("webpush", false)
+	a.pass(2 * time.Hour)
+	a.expect("webpush", "2 3")
+
+	a.pass(4 * time.Hour)
+	a.expect("webpush", "2 3 3 3")
+}
