@@ -125,6 +125,65 @@ func TestDiscardTakesOnlyItsSpanFromAGroupsCount(t *testing.T) {
 	}
 }
 
+func TestEventThatIsDiscardedAndRecalledIsSubtractedOnce(t *testing.T) {
+	t.Parallel()
+
+	for _, order := range []string{"discard, recall", "recall, discard"} {
+		for _, broadcast := range []bool{false, true} {
+			t.Run(fmt.Sprint(order, ", broadcast ", broadcast), func(t *testing.T) {
+				t.Parallel()
+				m := newMailroom(t)
+				succeed(t, m.g, "POST", "/sending/pause", "")
+				succeed(t, m.g, "POST", "/topics/t/members", `{"add":["ana"]}`)
+
+				event := acmeAssigned + `,"group":{"key":"all"}`
+				const fallback = `,"fallback":{"after":1,"via":["email"]}`
+				if !broadcast {
+					event += `,"about":"issue:1"`
+				}
+				publishReal := func(n int) {
+					for i := range n {
+						m.publish(fmt.Sprint("Real ", n, i), event)
+					}
+				}
+
+				publishReal(9)
+				since := nextMillisecond(t)
+				m.publishMany(4, event+fallback)
+
+				recall := "/notifications?workspace=acme&about=issue:1&ref=wrong"
+				if broadcast {
+					var receipt struct{ Broadcast string }
+					succeed(t, m.g, "POST", "/notify", `{"topics":["t"],"message":"Flood",`+event+fallback+`}`).Decode(t, &receipt)
+					recall = "/broadcasts/" + receipt.Broadcast
+					await.True(t, "the copy", func() bool { return strings.Contains(succeed(t, m.g, "GET", recall, "").Body, `"done"`) })
+				} else {
+					m.publishMany(15, event+fallback+`,"ref":"wrong"`)
+				}
+
+				before := nextMillisecond(t)
+				publishReal(12)
+
+				for step := range strings.SplitSeq(order, ", ") {
+					if step == "recall" {
+						succeed(t, m.g, "DELETE", recall, "")
+					} else {
+						succeed(t, m.g, "POST", "/sending/discard", fmt.Sprintf(`{%s,"since":%d,"before":%d}`, acmeAssigned, since, before))
+					}
+				}
+
+				succeed(t, m.g, "POST", "/sending/resume", "")
+				await.True(t, "the email", func() bool { return m.count("Real") > 0 })
+
+				text := strings.Split(m.mock.Messages()[0], "Content-Type: text/")[1]
+				if want := fmt.Sprintf("and %d more", 21-strings.Count(text, "Real")); !strings.Contains(text, want) {
+					t.Errorf("want %q: %s", want, text)
+				}
+			})
+		}
+	}
+}
+
 func TestAdminListenerRejectsWhatItWouldIgnore(t *testing.T) {
 	t.Parallel()
 	m := newMailroom(t)

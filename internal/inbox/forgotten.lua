@@ -83,6 +83,37 @@ local function leaveMessage(events, id, class)
   end
 end
 
+-- Takes a forgotten event out of the group's member 't' (broker/times.lua), so that a discard of its period does not
+-- subtract it again. The event was published at `time` or shortly before. IDs run ahead of the clock in a burst, so
+-- `older`, the number of forgotten events of its kind before it, decides among the runs up to that time. `kind` is the
+-- hash of its kind, or nil if that is unknown.
+local function leaveRuns(box, group, kind, time, older)
+  local member, runs = group.members.t or '', {}
+  for at, runKind, from, period, count, after in string.gmatch(member, '() ([^,]+),(%d+)(,%d+,)(%d+)()') do
+    if runKind == (kind or runKind) and from + 0 <= time then
+      local rest = count == '1' and '' or ' ' .. runKind .. ',' .. from .. period .. (count - 1)
+      runs[#runs + 1] = { from = from + 0, count = count + 0, at = at, after = after, rest = rest }
+    end
+  end
+  table.sort(runs, function(a, b) return a.from < b.from end)
+
+  for i, run in ipairs(runs) do
+    older = older - run.count
+    if older < 0 or i == #runs then
+      return setMember(box, group, 't', string.sub(member, 1, run.at - 1) .. run.rest .. string.sub(member, run.after))
+    end
+  end
+end
+
+-- Returns how many traces are of a kind, and of an event before `id`.
+local function tracesBefore(traces, id, kind)
+  local count = 0
+  for other, trace in pairs(traces) do
+    count = count + (other + 0 < id and string.match(trace, '^%S+ %S+ (%S+)') == kind and 1 or 0)
+  end
+  return count
+end
+
 -- findForgotten is like findGroup in regroup.lua, but for a forgotten event. It returns the event's group, or nil. It
 -- reconstructs the event, and inserts it into the list `group.events` at the index `group.at`. `op` is the row of
 -- arguments of recall.lua.
@@ -131,6 +162,11 @@ local function findForgotten(box, op)
   if collapseKey then
     local actor = readTally(op.message).actors[1]
     event.actor = actor and actorID(actor)
+  end
+
+  local kind, sentAt = trace and string.match(trace, '^%S+ %S+ (%S+)'), string.match(op.message, '^"sentAt":(%d+)')
+  if group.members.t then
+    leaveRuns(box, group, kind, (sentAt or id) + 0, trace and not sentAt and tracesBefore(traces, id, kind) or math.huge)
   end
 
   group.at = group.at or 1

@@ -2,6 +2,7 @@ package inbox
 
 import (
 	"context"
+	"fmt"
 
 	"herald/internal/notify"
 )
@@ -34,14 +35,15 @@ type CopyRecall struct {
 	OnlyEvent  bool   // keep the other events of the copy's group
 	WholeGroup bool   // remove the copy's group
 	Trace      string // from EventTrace, to reach a copy that its group only counts; may be ""
+	SentAt     int64  // with Trace: the copy's notify.Draft.SentAt
 }
 
 // RecallCopy is Recall or RecallEvent for the copy of a broadcast. It leaves an item that has the copy's id but no
 // longer its event.
 func (b *Boxes) RecallCopy(ctx context.Context, userID string, c CopyRecall) (*Rewound, error) {
 	op := &operation{b: b, userID: userID, id: c.ID, onlyEvent: c.OnlyEvent, wholeGroup: c.WholeGroup, isCopy: true}
-	if c.OnlyEvent || c.WholeGroup {
-		op.message = c.Trace
+	if c.Trace != "" && (c.OnlyEvent || c.WholeGroup) {
+		op.message = fmt.Sprintf(`"sentAt":%d,%s`, c.SentAt, c.Trace)
 	}
 
 	_, rewound, err := b.recall(ctx, op)

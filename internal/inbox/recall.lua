@@ -11,6 +11,7 @@
 --               events that it no longer stores.
 --               Without `onlyEvent`: remove the group's item even if `id` is one of the group's earlier events.
 --   message     For a copy of a broadcast, JSON that identifies the copy's group and actor (EventTrace in recall.go).
+--               It begins with the copy's "sentAt".
 --               If `onlyEvent` is set, a copy without this JSON is recalled as if `wholeGroup` were set too.
 --   upTo        With `onlyEvent`: the ID of the first event of the event's group, or 0. It lets the recall reach an
 --               event of which the group has only a trace (traces.lua).

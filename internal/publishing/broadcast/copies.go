@@ -101,7 +101,7 @@ func (b *Broadcasts) revise(ctx context.Context, list []revision) error {
 		}
 		all.Go(func() (err error) {
 			if c.of.recalled {
-				recall := inbox.CopyRecall{ID: c.id, OnlyEvent: c.of.onlyEvent, WholeGroup: c.of.wholeGroup, Trace: c.of.group}
+				recall := inbox.CopyRecall{ID: c.id, OnlyEvent: c.of.onlyEvent, WholeGroup: c.of.wholeGroup, Trace: c.of.group, SentAt: c.of.at}
 				err = b.broker.RecallCopy(ctx, c.userID, recall)
 			} else {
 				err = b.broker.Boxes().UpdateCopy(ctx, c.userID, c.id, c.of.draft.Message)

@@ -170,7 +170,7 @@ func (w *withdrawal) revisions(ctx context.Context, user string, copies []redis.
 			}
 		}
 		if !keeps {
-			list = append(list, revision{user, copyID(c.Score), &record{id: id, recalled: true, onlyEvent: true, group: job.group}})
+			list = append(list, revision{user, copyID(c.Score), &record{id: id, recalled: true, onlyEvent: true, group: job.group, at: job.at}})
 		}
 	}
 	return list, nil
