@@ -752,6 +752,7 @@ paths:
                   locale:
                     type: [string, 'null']
                     description: The language tag that Herald has stored.
+                    x-omitempty: true
                   timezone:
                     type: string
                     description: The time zone for times in the user's emails.
@@ -854,6 +855,7 @@ paths:
                     The reply from the receiving mail server. If it says that the address is at
                     fault, Herald suppresses the address at once. If it says that the domain is at
                     fault, or gives no reason, Herald suppresses the address at the second bounce.
+                  x-omitempty: true
             examples:
               accepted:
                 value: {email: ana@example.com, type: bounce, detail: 550 5.1.1 no such user}
@@ -1556,7 +1558,7 @@ paths:
                           type: string
                           description: |
                             Your name for the event within the resource, such as `comment:9`.
-                        group: {$ref: '#/components/schemas/GroupEvent'}
+                        group: {$ref: '#/components/schemas/GroupEvent', x-omitempty: true}
                         urgency:
                           enum: [low, high]
                           description: |
@@ -2354,11 +2356,13 @@ paths:
                   maxItems: 10000
                   items: {$ref: '#/components/schemas/GivenUserId'}
                   description: The IDs of the users to add.
+                  x-omitempty: true
                 remove:
                   type: [array, 'null']
                   maxItems: 10000
                   items: {$ref: '#/components/schemas/GivenUserId'}
                   description: The IDs of the users to remove.
+                  x-omitempty: true
                 recall:
                   description: |
                     Set this to `true` to also delete the removed users' copies of this topic's
@@ -2368,6 +2372,7 @@ paths:
                     This also works for users who are no longer members, and for deleted topics. If
                     a copy is in a group, the group's other events stay.
                   type: [boolean, 'null']
+                  x-omitempty: true
             examples:
               example:
                 value: {add: ['42', '7'], remove: ['9']}
@@ -2863,11 +2868,13 @@ paths:
                 workspace:
                   type: [string, 'null']
                   description: Ends only the unsubscribes in this workspace.
+                  x-omitempty: true
                 kind:
                   type: [string, 'null']
                   description: |
                     Ends only the unsubscribe from this kind. Use `*` for the unsubscribe from all
                     email. If you also send `workspace`, it ends only the one in that workspace.
+                  x-omitempty: true
                 userAsked:
                   type: boolean
                   default: false
@@ -3246,6 +3253,7 @@ paths:
                   description: |
                     The workspace, which must match exactly. Use `null` for notifications that have
                     no workspace.
+                  x-omitempty: true
                 allWorkspaces: {const: true, description: Discards the kind in every workspace., type: boolean}
                 kind:
                   type: [string, 'null']
@@ -3253,6 +3261,7 @@ paths:
                   description: |
                     The kind, which must match exactly and can't be a prefix. Use `null` for
                     notifications that have no kind.
+                  x-omitempty: true
                 allKinds: {const: true, description: Discards every kind in the workspace., type: boolean}
                 since:
                   type: integer
@@ -3392,6 +3401,7 @@ paths:
                     description: |
                       With `state=all`, pass this as `before` to get the next page. It is `null` on
                       the last page.
+                    x-omitempty: true
               examples:
                 scheduled:
                   value:
@@ -3564,7 +3574,7 @@ paths:
               additionalProperties: false
               properties:
                 userId: {$ref: '#/components/schemas/GivenUserId'}
-                data: {$ref: '#/components/schemas/GivenSessionData'}
+                data: {$ref: '#/components/schemas/GivenSessionData', x-omitempty: true}
             examples:
               created:
                 value: {userId: '42', data: {device: phone}}
@@ -4804,11 +4814,13 @@ paths:
                   type: [integer, 'null']
                   format: int64
                   description: Acknowledges only the IDs above this one.
+                  x-omitempty: true
                 hidden:
                   type: [boolean, 'null']
                   description: |
                     Set this to `true` if the page has received the notifications but isn't showing
                     them. A hidden ack doesn't cancel Web Push or email.
+                  x-omitempty: true
             examples:
               upTo:
                 value: {upTo: 1764000000018}
@@ -5185,11 +5197,13 @@ paths:
                 workspace:
                   type: [string, 'null']
                   description: Ends the unsubscribe in this workspace.
+                  x-omitempty: true
                 kind:
                   type: [string, 'null']
                   description: |
                     Ends the unsubscribe from this kind or pattern. Use `*` for the unsubscribe from
                     all email.
+                  x-omitempty: true
             examples:
               ended:
                 value: {kind: '*'}
@@ -5378,6 +5392,7 @@ paths:
                 expirationTime:
                   type: [number, 'null']
                   description: When the subscription expires, in Unix milliseconds.
+                  x-omitempty: true
                 keys:
                   description: |
                     The keys with which Herald encrypts push notifications for this browser.
@@ -5393,6 +5408,7 @@ paths:
                   description: |
                     The language of this browser's push notifications, as a language tag or
                     [a system locale](#section/Data-formats/Locales).
+                  x-omitempty: true
             examples:
               subscription:
                 summary: Subscribe
@@ -7210,8 +7226,11 @@ components:
       x-summary: Respond with any 2xx status to confirm that you have received the event.
       description: |
         Respond within 25 seconds. Herald doesn't follow redirects, and after any status other than
-        2xx it sends the event again. The delay between retries grows exponentially from 1 second to
-        15 minutes, and the retries end after 24 hours.
+        2xx and 413 it sends the event again. The delay between retries grows exponentially from 1
+        second to 15 minutes, and the retries end after 24 hours.
+
+        Accept bodies of up to 150 KB. After a 413, Herald
+        [splits the event or fails it at once](webhooks.md#accept-large-events).
 
         Some responses also slow Herald down:
 
@@ -7842,6 +7861,7 @@ components:
           description: |
             The language of this device's push notifications, as a language tag or
             [a system locale](#section/Data-formats/Locales).
+          x-omitempty: true
         platform:
           enum: [ios, android, null]
           description: |
@@ -7973,6 +7993,7 @@ components:
           description: |
             The language of the user's messages on this channel, such as `de`. The default is the
             contact's language.
+          x-omitempty: true
     Switches:
       description: |
         Turns channels on (`true`) or off (`false`). The keys are `inbox`, `webpush`, `webhook`,
@@ -8015,29 +8036,33 @@ components:
           additionalProperties: {$ref: '#/components/schemas/Switches'}
           description: The channels that the user has turned on or off, by kind or pattern.
         quietHours: {$ref: '#/components/schemas/QuietHours'}
-        emailSchedule: {$ref: '#/components/schemas/EmailSchedule'}
+        emailSchedule: {$ref: '#/components/schemas/EmailSchedule', x-omitempty: true}
         digestAt:
           type: [string, 'null']
           description: |
             The time of day at which daily and weekly digests are sent, in the user's time zone.
             The default is `09:00`.
+          x-omitempty: true
         timezone:
           type: [string, 'null']
           description: |
             The time zone of the user's digests and paused days, as an IANA name such as
             `Europe/Berlin`. It applies if neither the contact nor the quiet hours have a time zone.
+          x-omitempty: true
         pausedUntil:
           type: [string, 'null']
           description: |
             When the user's [pause](pause-notifications.md) ends, as an RFC 3339 time. Until then,
             pages stay silent, email waits, and push notifications are skipped. `null` or a past
             time resumes. A time that is more than `options.longestPause` ahead gets 400.
+          x-omitempty: true
         pausedDays:
           type: [array, 'null']
           items: {$ref: '#/components/schemas/Weekday'}
           description: |
             Up to six weekdays on which email waits and push notifications are skipped. They are
             whole days in the time zone of the user's digests.
+          x-omitempty: true
         linked:
           type: [object, 'null']
           additionalProperties: {$ref: '#/components/schemas/ChannelLink'}
@@ -8047,6 +8072,7 @@ components:
             `everyone`.
 
             Only the backend's routes return and accept this field. A page that sends it gets 400.
+          x-omitempty: true
         unsubscribed: {$ref: '#/components/schemas/Unsubscribed'}
         kinds:
           description: |
@@ -8110,7 +8136,7 @@ components:
           type: object
           additionalProperties: {$ref: '#/components/schemas/Switches'}
           description: The channels that the user has turned on or off, by kind or pattern.
-        emailSchedule: {$ref: '#/components/schemas/EmailSchedule'}
+        emailSchedule: {$ref: '#/components/schemas/EmailSchedule', x-omitempty: true}
         unsubscribed: {$ref: '#/components/schemas/Unsubscribed'}
         warnings:
           $ref: '#/components/schemas/Warnings'
@@ -8302,16 +8328,19 @@ components:
         logoUrl:
           type: [string, 'null']
           description: The logo for the workspace's emails, as an absolute `http` or `https` URL.
+          x-omitempty: true
         accent:
           type: [string, 'null']
           description: |
             The accent color for the workspace's emails, as a hex color such as `#2b5fde`.
-        replyTo: {type: [string, 'null'], description: The one email address that replies go to.}
+          x-omitempty: true
+        replyTo: {type: [string, 'null'], description: The one email address that replies go to., x-omitempty: true}
         from:
           type: [string, 'null']
           description: |
             The address in the `From` header of the workspace's emails, without a name. Your email
             provider must [allow this sender](senders.md).
+          x-omitempty: true
         appUrl:
           type: [string, 'null']
           description: |
@@ -8319,6 +8348,7 @@ components:
             resolve relative links against it: `posts/9` keeps the URL's path, and `/posts/9`
             replaces the path. The inbox doesn't use this URL, and resolves links against the
             current page.
+          x-omitempty: true
         warnings:
           $ref: '#/components/schemas/Warnings'
           description: |
@@ -8336,11 +8366,13 @@ components:
           description: |
             The language of the user's emails, as a language tag or
             [a system locale](#section/Data-formats/Locales).
+          x-omitempty: true
         timezone:
           type: [string, 'null']
           description: |
             The time zone for times in the user's emails. As for quiet hours, it is an IANA name or
             an offset.
+          x-omitempty: true
         bounced:
           type: object
           description: |
@@ -8488,12 +8520,13 @@ components:
           description: |
             - `sent`: your backend has accepted the event.
             - `waiting`: Herald keeps sending the event until your backend accepts it.
+            - `refused`: your backend has responded with 413, so the event isn't retried.
             - `given_up`: retries are exhausted. The attempts failed for a day, or too many events
               were queued.
             - `cancelled`: the event was no longer needed.
             - `muted`: the user's stored preferences mute this kind.
             - `turned_off`: the user's stored preferences turn off this channel.
-          enum: [sent, waiting, given_up, cancelled, muted, turned_off]
+          enum: [sent, waiting, refused, given_up, cancelled, muted, turned_off]
         status: {$ref: '#/components/schemas/AnswerStatus'}
         at: {$ref: '#/components/schemas/OutcomeTime'}
         detail: {$ref: '#/components/schemas/OutcomeDetail'}
@@ -9172,6 +9205,7 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
         userIds:
           description: The IDs of several users to notify. Use this instead of `userId`.
           type: [array, 'null']
@@ -9179,6 +9213,7 @@ components:
           maxItems: 1000
           uniqueItems: true
           items: {$ref: '#/components/schemas/GivenUserId'}
+          x-omitempty: true
         topics:
           description: |
             Notifies the members of these [topics](topics.md). Use this instead of `userId`. Topic
@@ -9187,12 +9222,14 @@ components:
           minItems: 1
           maxItems: 100
           items: {$ref: '#/components/schemas/GivenUserId'}
+          x-omitempty: true
         everyone:
           description: |
             Set this to `true` to send an [announcement](announcements.md) to all users, instead of
             naming a `userId`. You can't use it in a batch, or together with `fallback`, `workspace`
             or `about`.
           type: [boolean, 'null']
+          x-omitempty: true
         except:
           description: |
             The users to leave out when you send to `topics` or `everyone`, such as the author of a
@@ -9200,6 +9237,7 @@ components:
           type: [array, 'null']
           maxItems: 1000
           items: {$ref: '#/components/schemas/GivenUserId'}
+          x-omitempty: true
         message: {$ref: '#/components/schemas/Message'}
         kind:
           description: |
@@ -9208,21 +9246,25 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
         type:
           description: Another name for `kind`.
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
         ttl:
           description: |
             How long the notification lasts before it expires, in seconds or as a
             [duration](#section/Data-formats/Durations) such as `10m` or `1d`.
           type: [string, 'null']
+          x-omitempty: true
         ephemeral:
           description: |
             Set this to `true` to deliver the notification only to connections that are open right
             now, without storing it.
           type: [boolean, 'null']
+          x-omitempty: true
         workspace:
           description: |
             The [workspace](workspaces.md) (tenant) that the notification belongs to. Inboxes can
@@ -9230,6 +9272,7 @@ components:
             as a string of its digits.
           type: [string, 'null']
           minLength: 1
+          x-omitempty: true
         about:
           description: |
             Your name for the [resource](resources.md) that the notification is about, such as
@@ -9238,6 +9281,7 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
         ref:
           description: |
             Your name for this event within the resource, such as `comment:9`. It requires `about`,
@@ -9245,6 +9289,7 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
         collapseKey:
           description: |
             Makes this notification replace the user's unread notification that has the same key
@@ -9258,14 +9303,16 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 64
-        group: {$ref: '#/components/schemas/GroupEvent'}
-        email: {$ref: '#/components/schemas/Email'}
+          x-omitempty: true
+        group: {$ref: '#/components/schemas/GroupEvent', x-omitempty: true}
+        email: {$ref: '#/components/schemas/Email', x-omitempty: true}
         inbox:
           description: |
             Set this to `false` to send [only an email](fallbacks.md#send-only-an-email),
             with nothing in the inbox. You can't combine that with `group`, `collapseKey`,
             `ephemeral`, `everyone`, `wait=ack`, or a channel other than `email` in `fallback.via`.
           type: [boolean, 'null']
+          x-omitempty: true
         fallback:
           description: |
             The rule that tells Herald when to contact the user outside your app, by email, push
@@ -9286,6 +9333,7 @@ components:
               maxItems: 4
               items: {$ref: '#/components/schemas/FallbackStep'}
             - type: 'null'
+          x-omitempty: true
         urgency:
           description: |
             How urgent the notification is. The default is `normal`. A notification with `high`
@@ -9309,11 +9357,13 @@ components:
               user, the whole request fails.
           type: [string, 'null']
           format: date-time
+          x-omitempty: true
         delay:
           description: |
             Schedules the notification for this long from now, in seconds or as a
             [duration](#section/Data-formats/Durations) such as `10m`.
           type: [string, 'null']
+          x-omitempty: true
         scheduleKey:
           description: |
             Your name for a scheduled notification, such as `reminder:booking-17`. The request
@@ -9324,6 +9374,7 @@ components:
           type: [string, 'null']
           minLength: 1
           maxLength: 128
+          x-omitempty: true
     FallbackStep:
       description: When to contact the user, and on which channels.
       type: object
@@ -9340,6 +9391,7 @@ components:
           description: |
             Collects notifications for this long, and then sends them together as one
             [digest](digests.md). It can be from `1s` to `7d`.
+          x-omitempty: true
         digestBy:
           description: |
             Set this to `about` to send
@@ -9364,6 +9416,7 @@ components:
           type: [array, 'null']
           minItems: 1
           items: {$ref: '#/components/schemas/Channel'}
+          x-omitempty: true
     ScheduledFallbackStep:
       description: A step of a scheduled notification's fallback.
       type: object
@@ -9409,17 +9462,20 @@ components:
             - About 8,000 blocks, runs of text, line breaks and URLs in total.
             - 50,000 elements, or 512 KiB in a single tag or comment.
           type: [string, 'null']
+          x-omitempty: true
         text:
           description: |
             The email's plain text part, with at most 64 KiB. If you don't send `html`, Herald also
             uses this text for the HTML part.
           type: [string, 'null']
-        subject: {$ref: '#/components/schemas/EmailSubject'}
-        fromName: {$ref: '#/components/schemas/EmailFromName'}
-        replyTo: {$ref: '#/components/schemas/EmailReplyTo'}
-        headers: {$ref: '#/components/schemas/EmailHeaders'}
+          x-omitempty: true
+        subject: {$ref: '#/components/schemas/EmailSubject', x-omitempty: true}
+        fromName: {$ref: '#/components/schemas/EmailFromName', x-omitempty: true}
+        replyTo: {$ref: '#/components/schemas/EmailReplyTo', x-omitempty: true}
+        headers: {$ref: '#/components/schemas/EmailHeaders', x-omitempty: true}
         readers:
           $ref: '#/components/schemas/EmailReaders'
+          x-omitempty: true
         attachments:
           description: |
             [Files to attach](attachments.md), with at most 512 KiB together after decoding. The
@@ -9428,6 +9484,7 @@ components:
           type: [array, 'null']
           maxItems: 10
           items: {$ref: '#/components/schemas/Attachment'}
+          x-omitempty: true
     Attachment:
       description: A file that is attached to an email.
       type: object
@@ -9446,6 +9503,7 @@ components:
             the type in a `data:` URL, or else `application/octet-stream`. Herald reads no
             parameters except `charset`, and the `method` of a calendar file.
           type: [string, 'null']
+          x-omitempty: true
         content:
           description: The file's bytes, in standard or URL-safe Base64, or as a Base64 `data:` URL.
           type: string
@@ -9454,10 +9512,10 @@ components:
       type: [object, 'null']
       additionalProperties: false
       properties:
-        subject: {$ref: '#/components/schemas/EmailSubject'}
-        fromName: {$ref: '#/components/schemas/EmailFromName'}
-        replyTo: {$ref: '#/components/schemas/EmailReplyTo'}
-        headers: {$ref: '#/components/schemas/EmailHeaders'}
+        subject: {$ref: '#/components/schemas/EmailSubject', x-omitempty: true}
+        fromName: {$ref: '#/components/schemas/EmailFromName', x-omitempty: true}
+        replyTo: {$ref: '#/components/schemas/EmailReplyTo', x-omitempty: true}
+        headers: {$ref: '#/components/schemas/EmailHeaders', x-omitempty: true}
     EmailSubject:
       description: The email's subject. Herald shortens it to one line of 150 characters.
       type: [string, 'null']
@@ -9504,10 +9562,12 @@ components:
           type: [boolean, 'null']
           description: |
             `true` marks the notifications as read, and `false` marks them as unread.
+          x-omitempty: true
         archived:
           type: [boolean, 'null']
           description: |
             `true` archives the notifications, and `false` moves them back to the inbox.
+          x-omitempty: true
     ReadSelection:
       description: The notifications to mark as read.
       type: object
@@ -9524,6 +9584,7 @@ components:
             It can have at most 128 bytes.
           type: [string, 'null']
           minLength: 1
+          x-omitempty: true
         kind:
           description: |
             Marks only notifications of this kind, or of a kind in `kinds`. End it with `*` to
@@ -9537,6 +9598,7 @@ components:
           minItems: 1
           maxItems: 100
           items: {type: string, minLength: 1}
+          x-omitempty: true
         about:
           description: |
             Marks only the notifications about this resource. It must match exactly, and can
@@ -9582,28 +9644,36 @@ components:
           items: {$ref: '#/components/schemas/KindPattern'}
           description: |
             The kinds that the user doesn't want at all. This replaces the whole list.
+          x-omitempty: true
         channels:
           type: [object, 'null']
           description: The channels to turn on or off, by kind or pattern.
+          x-omitempty: true
         quietHours:
           type: [object, 'null']
           description: The changes to the user's quiet hours.
+          x-omitempty: true
         emailSchedule:
           type: [object, 'null']
           description: The email schedules to change, by kind or pattern.
+          x-omitempty: true
         digestAt:
           type: [string, 'null']
           description: The time of day for daily and weekly digests, such as `17:00`.
+          x-omitempty: true
         timezone:
           type: [string, 'null']
           description: The time zone of the user's digests and paused days.
+          x-omitempty: true
         pausedUntil:
           type: [string, 'null']
           description: When the user's pause ends, as an RFC 3339 time. `null` resumes.
+          x-omitempty: true
         pausedDays:
           type: [array, 'null']
           items: {$ref: '#/components/schemas/Weekday'}
           description: The weekdays on which notifications are paused. This replaces the list.
+          x-omitempty: true
         linked:
           type: [object, 'null']
           description: |
@@ -9614,6 +9684,7 @@ components:
             oneOf:
               - $ref: '#/components/schemas/ChannelLink'
               - type: 'null'
+          x-omitempty: true
     WorkspacePreferencesPatch:
       description: Changes to a user's preferences for one workspace.
       type: object
@@ -9623,12 +9694,15 @@ components:
           items: {$ref: '#/components/schemas/KindPattern'}
           description: |
             The kinds that the user doesn't want at all. This replaces the whole list.
+          x-omitempty: true
         channels:
           type: [object, 'null']
           description: The channels to turn on or off, by kind or pattern.
+          x-omitempty: true
         emailSchedule:
           type: [object, 'null']
           description: The email schedules to change, by kind or pattern.
+          x-omitempty: true
     Edit:
       description: The new content of a notification.
       type: object
@@ -9636,7 +9710,7 @@ components:
       additionalProperties: false
       properties:
         message: {$ref: '#/components/schemas/Message'}
-        email: {$ref: '#/components/schemas/Email'}
+        email: {$ref: '#/components/schemas/Email', x-omitempty: true}
     GroupEvent:
       description: |
         Combines similar notifications into one inbox item, such as "Ana and 4 others liked this".
@@ -9661,6 +9735,7 @@ components:
           description: Your name for the group, such as `post:9`.
         actor:
           $ref: '#/components/schemas/GroupEventActor'
+          x-omitempty: true
     Group:
       description: |
         Present if this inbox item combines several events in a [group](groups.md).
@@ -10234,7 +10309,7 @@ components:
           additionalProperties: {$ref: '#/components/schemas/Switches'}
           description: The channels that the user has turned on or off, by kind or pattern.
         quietHours: {$ref: '#/components/schemas/QuietHours'}
-        emailSchedule: {$ref: '#/components/schemas/EmailSchedule'}
+        emailSchedule: {$ref: '#/components/schemas/EmailSchedule', x-omitempty: true}
         digestAt:
           type: string
           description: The time of day at which daily and weekly digests are sent.
@@ -10467,11 +10542,12 @@ components:
           minLength: 1
           maxLength: 128
           description: The actor's ID.
-        name: {type: [string, 'null'], maxLength: 256, description: The actor's name.}
+        name: {type: [string, 'null'], maxLength: 256, description: The actor's name., x-omitempty: true}
         avatar:
           type: [string, 'null']
           maxLength: 1024
           description: The URL of the actor's picture. The gateway never fetches it.
+          x-omitempty: true
     EmailReaders:
       description: |
         Values for individual recipients, by user ID. A recipient's header replaces the shared

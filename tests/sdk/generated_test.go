@@ -9,6 +9,20 @@ import (
 	"herald/internal/testing/redistest"
 )
 
+const printEmptyPatches = `package main
+
+import (
+	"encoding/json"
+	"os"
+
+	"generated/herald"
+)
+
+func main() {
+	json.NewEncoder(os.Stdout).Encode([]any{herald.PreferencesPatch{}, herald.WorkspacePreferencesPatch{}, herald.Preferences{}})
+}
+`
+
 func TestIntegrationGeneratedGoClient(t *testing.T) {
 	t.Parallel()
 	const user = "/users/auth0%7C5f"
@@ -26,6 +40,12 @@ func TestIntegrationGeneratedGoClient(t *testing.T) {
 
 	p.run("sh", "-c", fenced(t, guide, "sh")[0])
 	p.prints("200 true\n200\n", "go", "run", ".")
+
+	// Without the option nullable-type, unset fields are omitted too.
+	p.write("herald.yaml", "{package: herald, output: herald/client.go, generate: {models: true}}")
+	p.write("main.go", printEmptyPatches)
+	p.run("sh", "-c", fenced(t, guide, "sh")[0])
+	p.prints("[{},{},{}]\n", "go", "run", ".")
 
 	requireOneItem(t, g.Backend("GET", user+"/inbox", ""), "Order 17 has shipped")
 

@@ -2,8 +2,10 @@ package sdk_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -50,6 +52,8 @@ func portableDescription(source []byte) []byte {
 		simplifyAlternatives(m)
 		flattenDiscriminator(m)
 	})
+
+	eachMapping(root, func(m *yaml.Node) { omitUnsetFields(m, schemas) })
 
 	out := bytes.NewBufferString("# Generated from openapi.yaml by `" + portableCommand + "`.\n# Do not edit.\n")
 	encoder := yaml.NewEncoder(out)
@@ -119,6 +123,40 @@ func keepOneType(schema *yaml.Node) {
 			removeField(schema, "format")
 		}
 	}
+}
+
+// omitUnsetFields marks an object's optional properties that may be null. Without the mark, oapi-codegen sends null for
+// an unset field, which in a PATCH removes the value.
+func omitUnsetFields(object, schemas *yaml.Node) {
+	properties := field(object, "properties")
+	if properties == nil {
+		return
+	}
+
+	required := cmp.Or(field(object, "required"), &yaml.Node{})
+	for pair := range slices.Chunk(properties.Content, 2) {
+		if !hasValue(required, pair[0].Value) && allowsNull(pair[1], schemas) {
+			addField(pair[1], "x-omitempty", "true")
+		}
+	}
+}
+
+func allowsNull(schema, schemas *yaml.Node) bool {
+	if ref := field(schema, "$ref"); ref != nil {
+		return allowsNull(field(schemas, path.Base(ref.Value)), schemas)
+	}
+
+	if alternatives := field(schema, "oneOf"); alternatives != nil {
+		return slices.ContainsFunc(alternatives.Content, func(a *yaml.Node) bool { return allowsNull(a, schemas) })
+	}
+
+	types := field(schema, "type")
+
+	return types != nil && (types.Value == "null" || hasValue(types, "null"))
+}
+
+func hasValue(list *yaml.Node, value string) bool {
+	return slices.ContainsFunc(list.Content, func(n *yaml.Node) bool { return n.Value == value })
 }
 
 func typeBooleanConst(schema *yaml.Node) {
