@@ -7294,8 +7294,11 @@ components:
       x-summary: Respond with any 2xx status to confirm that you have received the event.
       description: |
         Respond within 25 seconds. Herald doesn't follow redirects, and after any status other than
-        2xx it sends the event again. The delay between retries grows exponentially from 1 second to
-        15 minutes, and the retries end after 24 hours.
+        2xx and 413 it sends the event again. The delay between retries grows exponentially from 1
+        second to 15 minutes, and the retries end after 24 hours.
+
+        Accept bodies of up to 150 KB. After a 413, Herald
+        [splits the event or fails it at once](webhooks.md#accept-large-events).
 
         Some responses also slow Herald down:
 
@@ -8582,12 +8585,13 @@ components:
           description: |
             - `sent`: your backend has accepted the event.
             - `waiting`: Herald keeps sending the event until your backend accepts it.
+            - `refused`: your backend has responded with 413, so the event isn't retried.
             - `given_up`: retries are exhausted. The attempts failed for a day, or too many events
               were queued.
             - `cancelled`: the event was no longer needed.
             - `muted`: the user's stored preferences mute this kind.
             - `turned_off`: the user's stored preferences turn off this channel.
-          enum: [sent, waiting, given_up, cancelled, muted, turned_off]
+          enum: [sent, waiting, refused, given_up, cancelled, muted, turned_off]
         status: { $ref: '#/components/schemas/AnswerStatus' }
         at: { $ref: '#/components/schemas/OutcomeTime' }
         detail: { $ref: '#/components/schemas/OutcomeDetail' }

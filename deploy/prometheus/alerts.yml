@@ -212,7 +212,8 @@ groups:
         annotations:
           summary: Webhooks were dropped, or their retries were exhausted
           description: >-
-            Your endpoint is down or too slow. The gateway's log has the last error.
+            Your endpoint is down or too slow, or has responded with 413. The gateway's log has the
+            last error.
 
       - alert: HeraldSendingPaused
         expr: herald_sending_paused == 1

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -38,6 +39,8 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	switch {
 	case a.Sent:
 		d.Outcome = inbox.DeliverySent
+	case a.GivenUp && a.Status == http.StatusRequestEntityTooLarge:
+		d.Outcome = inbox.DeliveryRefused
 	case a.GivenUp:
 		d.Outcome = inbox.DeliveryGivenUp
 	case a.Status == 0:

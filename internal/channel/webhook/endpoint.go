@@ -25,6 +25,11 @@ var errDisabled = errors.New("the endpoint is disabled")
 // observe tells the gate how an attempt ended. Once all attempts of this node have failed for a day, or the receiver
 // wants no more events, the gate pauses: only one event a minute is sent, as a probe. The first success ends that.
 func (s *Sender) observe(it outbox.Item, err error, a fetch.Answer) {
+	if err == errTooLarge { // the endpoint works, and the outbox logs the event
+		s.gate.Observe(it.UserID, it.ID, delivery.Outcome{Result: delivery.Refused, Status: a.Status, Detail: err.Error()})
+		return
+	}
+
 	o := delivery.Outcome{Result: delivery.Sent}
 	if err != nil {
 		o = delivery.Outcome{Result: delivery.Retry, Blame: delivery.TheService, Status: a.Status, Detail: err.Error()}

@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,6 +147,10 @@ func New(rdb redisx.Commands, o Options) *Sender {
 	o.Outbox.OnPauseChange = o.Troubled
 	o.Outbox.Timeout = cmp.Or(o.Outbox.Timeout, time.Hour) // the request has its own, and Tried may wait for Redis
 	o.Outbox.OnGiveUp = func(it outbox.Item, reason error) {
+		if reason == errTooLarge { // post has reported it, with more time for a long digest
+			return
+		}
+
 		status, _ := errors.AsType[statusError](reason)
 		ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(o.Outbox.Budget, time.Second)) // Send may be waiting
 		defer cancel()
@@ -269,27 +274,45 @@ func (s *Sender) post(ctx context.Context, it outbox.Item) outbox.Outcome {
 	if wait := s.gate.Admit(); wait > 0 {
 		return outbox.Untried(errDisabled, wait)
 	}
-	header := signature.Header(*s.secrets.Load(), it.ID, time.Now(), it.Body)
-	span := s.trace(it.Body)
-	if span != nil {
-		header.Set("traceparent", span.TraceParent())
-	}
-	answer, err := s.poster.Post(ctx, s.o.URL, header, it.Body)
-	if err == nil && (answer.Status < 200 || answer.Status > 299) {
-		err = statusError(answer.Status)
-	}
-	span.End(err)
+	answer, sent, err := s.postInParts(ctx, it.ID, it.Body)
 	if err != nil && ctx.Err() == context.Canceled { // this node stops
 		s.gate.Abandon()
 		return outbox.Retry(err, 0)
 	}
 	s.observe(it, err, answer)
 	id := strings.TrimPrefix(it.ID, idPrefix)
+	if err == errTooLarge {
+		// These come first, because the failure applies to all of a digest's notifications that are still waiting.
+		for _, n := range sent {
+			s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: delivery.EventID(it.UserID, n), Status: http.StatusOK, Sent: true})
+		}
+		s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: id, Status: answer.Status, GivenUp: true})
+
+		return outbox.GiveUp(err)
+	}
+
 	s.o.Tried(ctx, Attempt{UserID: it.UserID, ID: id, Status: answer.Status, Sent: err == nil, Listed: listedIn(id, it.Body)})
 	if err != nil {
 		return afterFailure(err, answer, s.limitedFor())
 	}
 	return outbox.Done
+}
+
+// postBody signs and sends one request. A response other than 2xx is a statusError.
+func (s *Sender) postBody(ctx context.Context, id string, body []byte) (fetch.Answer, error) {
+	header := signature.Header(*s.secrets.Load(), id, time.Now(), body)
+	span := s.trace(body)
+	if span != nil {
+		header.Set("traceparent", span.TraceParent())
+	}
+
+	answer, err := s.poster.Post(ctx, s.o.URL, header, body)
+	if err == nil && (answer.Status < 200 || answer.Status > 299) {
+		err = statusError(answer.Status)
+	}
+	span.End(err)
+
+	return answer, err
 }
 
 // trace begins the span of an attempt, nil unless the event is about a traced notification.

@@ -10,7 +10,7 @@ func (b *Outbox) lifetime() time.Duration { return lifetimeFactor * b.o.MaxAge }
 
 // mayRetry reports whether an item gets another attempt after wait.
 func (b *Outbox) mayRetry(it Item, o Outcome, wait time.Duration) bool {
-	if it.Age+wait >= b.lifetime() {
+	if o.verdict == hopeless || it.Age+wait >= b.lifetime() {
 		return false
 	}
 

@@ -91,7 +91,7 @@ func (b *Outbox) dropped(items []Item) {
 	}
 }
 
-// giveUp reports an item that is too old for another attempt.
+// giveUp reports an item that gets no further attempt.
 func (b *Outbox) giveUp(it Item, reason error) {
 	b.counts.givenUp.Add(1)
 	log := b.o.Log.With("outbox", b.name, "user", it.UserID, "id", it.ID, "error", reason)

@@ -38,7 +38,7 @@ type Item struct {
 	Age      time.Duration // set for Send: since Add
 }
 
-// Outcome is what became of an attempt: Done, Drop, or the result of Retry, Untried or Pause.
+// Outcome is what became of an attempt: Done, Drop, or the result of Retry, Untried, Pause or GiveUp.
 type Outcome struct {
 	verdict verdict
 	after   time.Duration
@@ -54,6 +54,7 @@ const (
 	retry
 	paused
 	untried
+	hopeless
 )
 
 var (
@@ -68,6 +69,9 @@ var (
 func Retry(reason error, after time.Duration) Outcome {
 	return Outcome{verdict: retry, after: after, reason: reason}
 }
+
+// GiveUp means that the item is still wanted, but no attempt can succeed. It is reported like one that is too old.
+func GiveUp(reason error) Outcome { return Outcome{verdict: hopeless, reason: reason} }
 
 // Untried is Retry for an item that was not offered to the receiver, so no attempt is counted.
 func Untried(reason error, after time.Duration) Outcome {
