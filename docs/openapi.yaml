@@ -734,7 +734,7 @@ paths:
         time zone of their emails. Herald needs a contact before it can [email](email.md) a user.
 
         - Herald doesn't verify the address, but you get a warning if its domain has no dot.
-        - Without `timezone`, emails use the time zone of the user's quiet hours, or else UTC.
+        - Without `timezone`, emails use [the user's time zone](preferences.md#the-users-time-zone).
         - If the user's address is [suppressed](bounces.md) after a bounce, saving a different
           address ends the suppression. Saving the same address again doesn't.
       security:
@@ -8094,7 +8094,9 @@ components:
         timezone:
           type: string
           description: |
-            An IANA time zone name, such as `Europe/Berlin`, or an offset. The default is UTC.
+            An IANA time zone name, such as `Europe/Berlin`, or an offset. Without it, the quiet
+            hours follow [the user's time zone](preferences.md#the-users-time-zone). If Herald knows
+            none, it rejects new quiet hours that don't last all day.
     Preferences:
       description: |
         A user's preferences: which notifications they get, on which channels, and when.
@@ -8436,8 +8438,8 @@ components:
         timezone:
           type: [string, 'null']
           description: |
-            The time zone for times in the user's emails. As for quiet hours, it is an IANA name or
-            an offset.
+            The time zone for times in the user's emails, and for quiet hours that have none. It is
+            an IANA name or an offset.
         bounced:
           type: object
           description: |

@@ -77,7 +77,8 @@ type QuietHours struct {
 	// "24:00".
 	To string `json:"to"`
 
-	// A time zone such as "Europe/Berlin", or an offset. The default is UTC.
+	// A time zone such as "Europe/Berlin", or an offset. The default is the user's time zone. If
+	// Herald knows none, it is required.
 	Timezone string `json:"timezone,omitzero"`
 }
 

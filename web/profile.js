@@ -91,6 +91,10 @@ const schedules = { immediate: 'at once', daily: 'once a day', weekly: 'once a w
 /** @param {User} u @param {string} [id] */
 export const workspaceName = ({ workspaceNames = {} }, id = '') => (Object.hasOwn(workspaceNames, id) ? workspaceNames[id] : id);
 
+/** @param {User} u */
+const zoneOf = ({ contact, storedPreferences: stored, preferences: fetched }) =>
+  contact?.timezone || stored?.quietHours?.timezone || stored?.timezone || fetched?.quietHours?.timezone || 'UTC';
+
 /** @param {User} u @param {Preferences} document */
 function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule = {}, digestAt, unsubscribed, linked = {}, pausedUntil, pausedDays, timezone }, source = '') {
   const kinds = (/** @type {string} */ pattern) => kindsName(u, pattern);
@@ -100,7 +104,7 @@ function preferences(u, { muted, channels = {}, quietHours: quiet, emailSchedule
   if (digestAt) lines.push(['Daily and weekly emails go out at', digestAt]);
   if (unsubscribed?.length) lines.push(['Unsubscribed from', unsubscribed.map(kinds).join(', ')]);
   if (Object.keys(linked).length) lines.unshift(['Linked to', Object.keys(linked).map((name) => channelName(name)).join(', ')]);
-  if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || 'UTC'}`]);
+  if (quiet) lines.unshift(['Quiet hours', `${quiet.from} to ${quiet.to}, ${quiet.timezone || zoneOf(u)}`]);
   if (pausedDays?.length) lines.unshift(['Paused every week on', pausedDays.map((day) => day[0].toUpperCase() + day.slice(1)).join(', ')]);
   if (pausedUntil && new Date(pausedUntil) > new Date()) lines.unshift(['Paused until', moment(pausedUntil)]);
   if (muted?.length) lines.unshift(['Muted', muted.map(kinds).join(', ')]);

@@ -295,7 +295,7 @@ func TestIntegrationAnEmailOnlyNotificationIsNotHeldIntoQuietHoursThatOutlastIt(
 	now := time.Now().UTC()
 	hour := func(h time.Duration) string { return now.Add(h * time.Hour).Format("15:04") }
 
-	succeed(t, m.g, "PATCH", "/users/ana/preferences", fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q}}`, hour(2), hour(11)))
+	succeed(t, m.g, "PATCH", "/users/ana/preferences", fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q,"timezone":"UTC"}}`, hour(2), hour(11)))
 	m.pauseUntil(now.Add(3 * time.Hour))
 
 	at := m.awaitHeld(m.notify(`"message":"Export","inbox":false,"ttl":"4h"`))

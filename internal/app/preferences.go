@@ -22,6 +22,11 @@ import (
 func (s *recipientSettings) storedPreferences(g *Gateway) module.Module {
 	store := g.broker.Preferences()
 	store.History = g.history
+	if g.directory != nil {
+		store.Fetch = g.directory.Preferences
+		g.directory.StoredZone = store.StoredZone
+	}
+
 	use := func(kinds *recipients.Catalogue) {
 		store.SetCatalogue(kinds)
 		for _, warning := range kinds.Warnings() {

@@ -136,7 +136,7 @@ func TestHeldNotificationsArriveWhenTheQuietHoursEnd(t *testing.T) {
 	u := &quietUser{t: t, name: "ana", writes: g, on: g}
 	page := u.open("ws", "")
 	end := time.Now().UTC().Truncate(time.Minute).Add(time.Hour)
-	hours := fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q}}`, end.Add(-2*time.Hour).Format("15:04"), end.Format("15:04"))
+	hours := fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q,"timezone":"UTC"}}`, end.Add(-2*time.Hour).Format("15:04"), end.Format("15:04"))
 	u.call("PUT", "/preferences", hours)
 	u.publish(`"message":1`)
 	u.settle(page)

@@ -2,7 +2,6 @@ package recipients
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -34,7 +33,7 @@ func (d *Document) entries() map[string]string {
 	}
 
 	if d.QuietHours != nil {
-		values[quietHoursEntry] = fmt.Sprint(*d.QuietHours)
+		values[quietHoursEntry] = d.QuietHours.text()
 	}
 
 	return values

@@ -109,6 +109,13 @@ func (d *Directory) get(ctx context.Context, userID string, down *atomic.Bool, l
 	if errors.Is(err, ErrNotFound) {
 		err = nil
 	}
+
+	if err == nil && p.QuietHours.usesUserZone() && d.StoredZone != nil {
+		var name string
+		name, err = d.StoredZone(ctx, userID)
+		p.QuietHours = p.QuietHours.withUserZone(name)
+	}
+
 	return p, err
 }
 

@@ -164,10 +164,10 @@ func (s *Store) PutContacts(ctx context.Context, userIDs []string, contacts []Co
 		}
 	}
 
-	return nil
+	return s.FollowZones(ctx, moved...)
 }
 
-// EraseContact removes a user's contact, if there is one.
+// EraseContact removes a user's contact, if there is one. Unless the whole user is erased, call FollowZones after it.
 func (s *Store) EraseContact(ctx context.Context, userID string) error {
 	unlink := redis.NewCmd(ctx, "unlink", s.Keys.Contact(userID))
 	s.addresses.Apply(ctx, []addresses.Write{{UserID: userID, Command: unlink}})

@@ -40,8 +40,8 @@ func TestUnambiguousForms(t *testing.T) {
 
 func TestWholeDaysAndOffsets(t *testing.T) {
 	for hours, want := range map[QuietHours]bool{
-		{"00:00", "24:00", ""}: true, {"05:30", "05:31", "+05:30"}: true, {"20:30", "20:31", "GMT-0330"}: true, {"02:00", "02:01", "UTC+2"}: true,
-		{"00:00", "00:30", "-00:30"}: false,
+		{From: "00:00", To: "24:00", Timezone: ""}: true, {From: "05:30", To: "05:31", Timezone: "+05:30"}: true, {From: "20:30", To: "20:31", Timezone: "GMT-0330"}: true, {From: "02:00", To: "02:01", Timezone: "UTC+2"}: true,
+		{From: "00:00", To: "00:30", Timezone: "-00:30"}: false,
 	} {
 		if got, err := hours.include(midnight); got != want || err != nil {
 			t.Errorf("%+v: %t, %v", hours, got, err)

@@ -21,7 +21,18 @@ type Preferences struct {
 type QuietHours struct {
 	From     string `json:"from"`               // HH:MM
 	To       string `json:"to"`                 // 24:00 only for the whole day
-	Timezone string `json:"timezone,omitempty"` // IANA name or offset; "" is UTC
+	Timezone string `json:"timezone,omitempty"` // IANA name or offset; "" is the user's zone
+
+	userZone string // the name of that zone (zone.go); "" is UTC
+}
+
+// text returns a comparable form of what was chosen. q may be nil.
+func (q *QuietHours) text() string {
+	if q == nil {
+		return ""
+	}
+
+	return q.From + " " + q.To + " " + q.Timezone
 }
 
 // mutes reports whether a kind is muted, by its exact name or by a prefix followed by *.
@@ -78,7 +89,7 @@ func (q *QuietHours) include(t time.Time) (bool, error) {
 	if from == to {
 		return false, errSameTime
 	}
-	zone, err := location(q.Timezone)
+	zone, err := q.location()
 	if err != nil {
 		return false, err
 	}

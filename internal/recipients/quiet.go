@@ -22,7 +22,7 @@ func (p *Preferences) QuietUntil(t time.Time) time.Time {
 		return time.Time{}
 	}
 	to, _ := minuteOfDay(p.QuietHours.To)
-	zone, _ := location(p.QuietHours.Timezone)
+	zone, _ := p.QuietHours.location()
 	end := t.Truncate(time.Minute).In(zone)
 	for p.QuietAt(end) && end.Sub(t) < 24*time.Hour {
 		next := end.Add(time.Duration((to-60*end.Hour()-end.Minute()+day-1)%day+1) * time.Minute)
@@ -34,14 +34,12 @@ func (p *Preferences) QuietUntil(t time.Time) time.Time {
 	return end.In(t.Location())
 }
 
-// Zone returns the time zone of a user's quiet hours. It is UTC if there is none or it cannot be read.
+// Zone returns a user's stored time zone. It is UTC if there is none or it cannot be read.
 func (s *Store) Zone(ctx context.Context, userID string) *time.Location {
-	if d, err := s.Get(ctx, userID); err == nil && d.QuietHours != nil {
-		if zone, err := location(d.QuietHours.Timezone); err == nil {
-			return zone
-		}
-	}
-	return time.UTC
+	name, _ := s.StoredZone(ctx, userID)
+	zone, _ := location(name) // StoredZone has checked it
+
+	return zone
 }
 
 // Now returns the moment of the choice, by Redis's clock.
@@ -99,6 +97,7 @@ func (s *Store) TellQuietChange(ctx context.Context, userID string) {
 }
 
 // tellZoneChanges is TellQuietChange for those of the users who have a pending digest, so that an import wakes no node.
+// With Store.Fetch it tells of all users, because their fetched quiet hours may use the zone.
 func (s *Store) tellZoneChanges(ctx context.Context, userIDs ...string) {
 	within, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
@@ -112,7 +111,7 @@ func (s *Store) tellZoneChanges(ctx context.Context, userIDs ...string) {
 	redisx.PipelineEach(within, s.rdb, keys, func(p redisx.Pipeline, i int) { found[i] = p.Exists(within, keys[i]) })
 
 	for i, userID := range userIDs {
-		if found[i].Val() == 1 { // after an error, a digest's timer still corrects it if it is early
+		if found[i].Val() == 1 || s.Fetch != nil { // after an error, a digest's timer still corrects it if it is early
 			s.TellQuietChange(ctx, userID)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 func TestQuietUntilIsTheFirstMinuteThatIsNotQuiet(t *testing.T) {
 	for _, hours := range [][2]string{{"22:00", "07:00"}, {"22:00", "02:30"}, {"02:30", "02:15"}, {"13:00", "24:00"}} {
-		p := Preferences{QuietHours: &QuietHours{hours[0], hours[1], "Europe/Berlin"}}
+		p := Preferences{QuietHours: &QuietHours{From: hours[0], To: hours[1], Timezone: "Europe/Berlin"}}
 		for _, change := range []time.Time{time.Date(2027, 3, 28, 1, 0, 0, 0, time.UTC), time.Date(2027, 10, 31, 1, 0, 0, 0, time.UTC)} {
 			var end time.Time
 			for at := change.Add(26 * time.Hour); at.After(change.Add(-26 * time.Hour)); at = at.Add(-15 * time.Minute) {

@@ -65,6 +65,9 @@ type Options struct {
 
 // Directory applies preferences to drafts. It is safe for concurrent use.
 type Directory struct {
+	// StoredZone is Store.StoredZone, for quiet hours without a zone. It may be nil, or set before the first lookup.
+	StoredZone func(ctx context.Context, userID string) (string, error)
+
 	// Static after construction.
 	lookup  Lookup
 	o       Options

@@ -51,7 +51,7 @@ func TestMutesKindsAndPrefixes(t *testing.T) {
 }
 
 func TestQuietHoursFollowTheLocalClock(t *testing.T) {
-	berlin := func(from, to string) QuietHours { return QuietHours{from, to, "Europe/Berlin"} }
+	berlin := func(from, to string) QuietHours { return QuietHours{From: from, To: to, Timezone: "Europe/Berlin"} }
 	for _, row := range []struct {
 		hours QuietHours
 		at    string
@@ -68,9 +68,9 @@ func TestQuietHoursFollowTheLocalClock(t *testing.T) {
 		{berlin("02:15", "02:45"), "2026-10-25T01:30:00Z", true},  // twice
 		{berlin("09:00", "17:00"), "2026-01-15T08:00:00Z", true},
 		{berlin("09:00", "17:00"), "2026-01-15T16:00:00Z", false},
-		{QuietHours{"00:00", "23:59", ""}, "2026-01-15T23:58:00Z", true},
-		{QuietHours{"00:00", "23:59", ""}, "2026-01-15T23:59:00Z", false},
-		{QuietHours{"22:00", "07:00", "America/St_Johns"}, "2026-01-15T01:30:00Z", true}, // 3 h 30 min behind
+		{QuietHours{From: "00:00", To: "23:59"}, "2026-01-15T23:58:00Z", true},
+		{QuietHours{From: "00:00", To: "23:59"}, "2026-01-15T23:59:00Z", false},
+		{QuietHours{From: "22:00", To: "07:00", Timezone: "America/St_Johns"}, "2026-01-15T01:30:00Z", true}, // 3 h 30 min behind
 	} {
 		at, err := time.Parse(time.RFC3339, row.at)
 		if err != nil {
@@ -85,7 +85,7 @@ func TestQuietHoursFollowTheLocalClock(t *testing.T) {
 // midnight is within the quiet hours of the preferences night.
 var (
 	midnight = time.Date(2026, 1, 15, 0, 0, 0, 0, time.UTC)
-	night    = Preferences{Muted: []string{"muted"}, QuietHours: &QuietHours{"22:00", "07:00", ""}}
+	night    = Preferences{Muted: []string{"muted"}, QuietHours: &QuietHours{From: "22:00", To: "07:00"}}
 )
 
 func TestMarksDraftsByPreferences(t *testing.T) {

@@ -34,6 +34,7 @@ const (
 	indexedRecord = 2
 	pausedRecord  = 2
 	headBytes     = 512 // what the publish script reads first
+	periodCountAt = 8   // the offset of the number of periods
 	exactLength   = 127
 	revocableByte = 4 // no other part ends with it
 )
@@ -90,7 +91,7 @@ func (q *QuietHours) usable() bool {
 	if q == nil {
 		return true
 	}
-	_, err := location(q.Timezone)
+	_, err := q.location()
 	return err == nil
 }
 
@@ -101,7 +102,7 @@ func (q *QuietHours) compile(now time.Time) (numbers [3]int, periods []byte) {
 	}
 	from, _ := minuteOfDay(q.From)
 	to, _ := minuteOfDay(q.To)
-	zone, _ := location(q.Timezone)
+	zone, _ := q.location()
 	first := int(now.Unix()/86400-1) / renewalDays * renewalDays
 	start := time.Unix(int64(first)*86400, 0).In(zone)
 	_, offset := start.Zone()
@@ -146,12 +147,17 @@ type storedDocument struct {
 	AsPublished []string    `json:"asPublished,omitempty"`
 	Spared      []exemption `json:"spared,omitempty"`
 	SetByUser   []string    `json:"setByUser,omitempty"`
+	UserZone    string      `json:"userZone,omitempty"` // for quiet hours without a zone
 	PausedMs    int64       `json:"pausedMs,omitempty"` // PausedUntil for obey.lua, which needs it last
 }
 
 func (d *Document) storedJSON() []byte {
 	removed := func(pattern string) bool { return d.EmailSchedule[pattern] == "" }
-	stored := storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared, d.userEntries, max(0, d.PausedUntil.UnixMilli())}
+	stored := storedDocument{d, slices.DeleteFunc(slices.Clone(d.asPublished), removed), d.spared, d.userEntries, "", max(0, d.PausedUntil.UnixMilli())}
+	if d.QuietHours.usesUserZone() {
+		stored.UserZone = d.QuietHours.userZone
+	}
+
 	text, _ := json.Marshal(stored) // a parsed time, strings and booleans cannot fail
 
 	return text
@@ -167,6 +173,9 @@ func documentOf(record string) (d Document, _ error) {
 	d.asPublished = stored.AsPublished
 	d.spared = stored.Spared
 	d.userEntries = stored.SetByUser
+	if d.QuietHours != nil {
+		d.QuietHours.userZone = stored.UserZone
+	}
 	d.revocable = end > 0 && record[end-1] == revocableByte
 	return d, nil
 }

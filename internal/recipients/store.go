@@ -35,6 +35,9 @@ type Store struct {
 	Complaints interface {
 		LastComplaint(ctx context.Context, userID string) (int64, error)
 	}
+	// Fetch returns a user's preferences from the app's backend, for their time zone. It may be nil, or set before the
+	// first read.
+	Fetch Lookup
 
 	watchers                           *quietWatchers
 	catalogue                          atomic.Pointer[Catalogue]
@@ -68,23 +71,39 @@ func recordIn(reply *redis.StringCmd) (string, error) {
 	return reply.Val(), nil
 }
 
-// Get returns a user's document. It renews the record if that is old, or the rules of its time zone have
-// changed.
+// Get returns a user's document. It renews the record if that is old, or if its time zone or the rules of
+// that zone have changed.
 func (s *Store) Get(ctx context.Context, userID string) (Document, error) {
 	record, err := s.read(ctx, userID)
 	if err != nil {
 		return Document{}, err
 	}
 	d, err := documentOf(record)
-	d.dropEndedPause(time.Now())
-	if renewed := d.record(time.Now()); err == nil && renewed != record && d.QuietHours.usable() {
-		_, _, _ = s.swap(ctx, write{userID: userID, old: record, record: renewed}) // the old one works too, and a newer one must stay
+	if err != nil {
+		return d, err
 	}
-	return d, err
+
+	d.dropEndedPause(time.Now())
+	stored := d.QuietHours
+
+	err = s.applyUserZone(ctx, userID, &d, stored)
+	if err != nil {
+		return Document{}, err
+	}
+
+	if renewed := d.record(time.Now()); renewed != record && d.QuietHours.usable() {
+		_, done, _ := s.swap(ctx, write{userID: userID, old: record, record: renewed}) // a later read tries again, and a newer one must stay
+		if done && stored != nil && *stored != *d.QuietHours {
+			s.TellQuietChange(ctx, userID)
+		}
+	}
+
+	return d, nil
 }
 
 // Renew gives an index to those large records of some users that release 0.3.0 has written. It also stores each record
-// with a pause again, because the user's state may lack the note on that pause (see write.lua).
+// with a pause again, because the user's state may lack the note on that pause (see write.lua). And it calls
+// FollowZones.
 func (s *Store) Renew(ctx context.Context, userIDs []string) error {
 	heads, p := make([]*redis.StringCmd, len(userIDs)), redisx.NewPipeline(s.rdb)
 	for i, userID := range userIDs {
@@ -93,8 +112,13 @@ func (s *Store) Renew(ctx context.Context, userIDs []string) error {
 	round, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	_, _ = p.Exec(round) // each command has its own error
+
+	var withQuietHours []string
 	for i, userID := range userIDs {
 		head, err := recordIn(heads[i])
+		if len(head) > periodCountAt && head[periodCountAt] > 0 {
+			withQuietHours = append(withQuietHours, userID)
+		}
 		if len(head) == headBytes && head[0] == plainRecord {
 			_, err = s.Get(ctx, userID)
 		}
@@ -105,7 +129,8 @@ func (s *Store) Renew(ctx context.Context, userIDs []string) error {
 			return err
 		}
 	}
-	return nil
+
+	return s.FollowZones(ctx, withQuietHours...)
 }
 
 func (s *Store) renewPause(ctx context.Context, userID string) error {

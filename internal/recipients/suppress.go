@@ -82,6 +82,10 @@ func (s *Store) ReadUser(ctx context.Context, userID string, withContact bool, l
 			reply = p.HGetAll(ctx, s.Keys.Contact(userID))
 		}
 	})
+
+	if errs[0] == nil {
+		errs[0] = s.renewUserZone(ctx, userID, &choices[0].Document)
+	}
 	if errs[0] != nil || reply == nil {
 		return choices[0], Contact{}, errs[0]
 	}

@@ -53,6 +53,14 @@ func (s *Store) update(ctx context.Context, userID string, why purpose, change f
 			d.keepUnsubscribe(&before)
 		}
 
+		err := s.applyUserZone(ctx, userID, &d, before.QuietHours)
+		if err == nil && why == choosing {
+			err = d.checkQuietZone(&before)
+		}
+		if err != nil {
+			return "", false, err
+		}
+
 		was := s.choiceOf(before)
 		d.updateExemptions(&before, "", was, was, why)
 
@@ -188,6 +196,9 @@ func (s *Store) Overwrite(ctx context.Context, userID, workspace string, d Docum
 // replaced does what is due after a write.
 func (s *Store) replaced(ctx context.Context, userID string, before, after *Document) {
 	was, is := before.QuietHours, after.QuietHours
+
+	// An import has not looked up the zone, and the contact may have changed during any other write.
+	_ = s.renewUserZone(ctx, userID, after) // the next read tries again
 
 	switch {
 	case before.pausesMore(after), was != nil && (is == nil || *is != *was):

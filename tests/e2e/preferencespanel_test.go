@@ -137,6 +137,14 @@ func TestPreferencesPanel(t *testing.T) {
 	set := func(name, value string) {
 		p.run(fmt.Sprintf(`void Object.assign(%s[0], {value: %q}).dispatchEvent(new Event("change"))`, panelPart(name), value))
 	}
+
+	g.Backend("PUT", "/users/alice/preferences", `{"channels":{"*":{"email":false}},"timezone":"Europe/Rome","quietHours":{"from":"01:00","to":"05:00"}}`)
+	p.await("the user's zone", panelPart("from")+`[0].value === "01:00" && `+panelPart("quiet-fields")+`[0].querySelector("select").value === "Europe/Rome"`)
+	set("to", "06:00")
+	awaitStored(t, g, "quietHours", `{"from":"01:00","to":"06:00"}`)
+	g.Backend("PATCH", "/users/alice/preferences", `{"timezone":null,"quietHours":{"from":"00:00","to":"24:00","timezone":"+02:00"}}`)
+	p.await("the whole day again", panelPart("to")+`[0].value === "00:00" && `+panelPart("timezone")+`[0].value === "+02:00"`)
+
 	set("timezone", "Asia/Tokyo")
 	awaitStored(t, g, "quietHours", `{"from":"00:00","to":"24:00","timezone":"Asia/Tokyo"}`)
 	set("to", "07:00")

@@ -302,7 +302,7 @@ func TestEphemeralEventsReachOnlyQuietConnectionsDuringAPause(t *testing.T) {
 				}
 			}
 
-			d.prefer(`{"quietHours":{"from":"10:00","to":"20:00"}}`)
+			d.prefer(`{"quietHours":{"from":"10:00","to":"20:00","timezone":"UTC"}}`)
 			d.notify(`"ephemeral":true,"message":"Please reload"`)
 
 			for _, s := range []*stream{quiet, other} {

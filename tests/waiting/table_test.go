@@ -38,7 +38,7 @@ var settings = map[string][2]string{
 	"A muted resource":            {},
 	"The inbox's switch is off":   {`{"channels":{"*":{"inbox":false}}}`, `{"channels":{"*":{"inbox":true}}}`},
 	"The channel's switch is off": {switches(false), switches(true)},
-	"Quiet hours":                 {`{"quietHours":{"from":"10:00","to":"20:00"}}`},
+	"Quiet hours":                 {`{"quietHours":{"from":"10:00","to":"20:00","timezone":"UTC"}}`},
 	"A pause":                     {pausedUntil(sunday.Add(day))},
 	"A paused day":                {`{"pausedDays":["sun"]}`},
 	"A daily or weekly schedule":  {`{"emailSchedule":{"*":"daily"}}`},

@@ -106,7 +106,7 @@ func (y *year) signUp(place int) *user {
 
 	preferences := object{"muted": []string{"tips"}}
 	if place == quietAtNoon {
-		preferences["quietHours"] = object{"from": "11:00", "to": "14:00"}
+		preferences["quietHours"] = object{"from": "11:00", "to": "14:00", "timezone": "UTC"}
 	}
 	if place == erasedMonthly || place == leavesMonthly || place == choosesInWorkspaces {
 		preferences["emailSchedule"] = object{"*": "daily"}

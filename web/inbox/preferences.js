@@ -339,7 +339,7 @@ export class HeraldPreferences extends Base {
     this.#schedules.draw(mailed ? this.#edited : undefined, this.#lang);
     this.#notes.draw(inWorkspace ? undefined : options, this.#lang, {id: this.workspace, name: ownName}, edited.kinds);
     this.#zone.draw(this.#general?.snapshot ?? unknown, this.#text('timezone'));
-    this.#quiet.draw(preferences.quietHours, loaded);
+    this.#quiet.draw(preferences.quietHours, loaded, this.#general?.snapshot.options);
     this.#mutes?.draw(this.#lang, kinds);
     if (this.#mutes && !loaded) this.#mutes.node.hidden = true; // the panel's notice says why
     if (!loaded) this.#withdrawPush();

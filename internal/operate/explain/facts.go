@@ -65,11 +65,9 @@ func (e *Explainer) load(ctx context.Context, f *facts) (err error) {
 	if f.optOuts, err = e.Broker.Preferences().Unsubscribes(ctx, f.userID); err != nil {
 		return err
 	}
-	choices, errs := e.Broker.Preferences().ReadEach(ctx, []string{f.userID})
-	if errs[0] != nil {
-		return errs[0]
+	if f.choice, _, err = e.Broker.Preferences().ReadUser(ctx, f.userID, false); err != nil {
+		return err
 	}
-	f.choice = choices[0]
 
 	if e.Broadcasts != nil {
 		if f.copies, f.skipped, err = e.Broadcasts.Notes(ctx, f.userID); err != nil {

@@ -98,5 +98,10 @@ func (a contactAPI) put(r module.Request, userID string) (any, error) {
 }
 
 func (a contactAPI) delete(r module.Request, userID string) (any, error) {
-	return map[string]bool{"deleted": true}, a.store.EraseContact(r.Context(), userID)
+	err := a.store.EraseContact(r.Context(), userID)
+	if err != nil {
+		return nil, err
+	}
+
+	return map[string]bool{"deleted": true}, a.store.FollowZones(r.Context(), userID)
 }

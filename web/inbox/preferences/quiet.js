@@ -9,6 +9,7 @@ export class Quiet {
   #save;
   #hours = /** @type {QuietHours|undefined} */ (undefined); // as drawn
   #last = /** @type {QuietHours|undefined} */ (undefined); // what the switch brings back
+  #userZone = /** @type {string|undefined} */ (undefined); // for quiet hours without a zone
   #same = false; // the two times, which the gateway would reject
   #labels = /** @type {Map<string, HTMLElement>} */ (new Map());
   #switch = h('input', 'quiet-switch', {type: 'checkbox', role: 'switch', onchange: () => this.#toggle()});
@@ -40,17 +41,22 @@ export class Quiet {
   /**
    * @param {QuietHours|undefined} hours
    * @param {boolean} loaded
+   * @param {import('./rules.js').Options} [options] of the general preferences
    */
-  draw(hours, loaded) {
+  draw(hours, loaded, options) {
     for (const [name, node] of this.#labels) say(node, this.#text(name));
     this.node.hidden = !loaded;
     this.#last = loaded ? hours ?? this.#last : undefined;
     this.#fields.hidden = !(this.#switch.checked = Boolean(hours));
     const drawn = this.#hours;
+    const drawnZone = this.#shownZone;
     this.#hours = hours;
-    if (hours?.from !== drawn?.from || hours?.to !== drawn?.to || hours?.timezone !== drawn?.timezone) this.#fill();
+    this.#userZone = options?.timezoneSource === 'default' ? undefined : options?.timezone;
+    if (hours?.from !== drawn?.from || hours?.to !== drawn?.to || this.#shownZone !== drawnZone) this.#fill();
     this.#warn();
   }
+
+  get #shownZone() { return this.#hours?.timezone ?? this.#userZone ?? 'UTC'; }
 
   /** @param {string} name of a text */
   #label(name) {
@@ -60,11 +66,11 @@ export class Quiet {
   }
 
   #fill() {
-    const {from = '', to = '', timezone = 'UTC'} = this.#hours ?? {};
+    const {from = '', to = ''} = this.#hours ?? {};
     // Writing even the same value would interrupt a user who is typing.
     if (this.#from.value !== from) this.#from.value = from;
     if (this.#to.value !== to.replace('24:', '00:')) this.#to.value = to.replace('24:', '00:');
-    if (this.#hours) selectZone(this.#zone, timezone);
+    if (this.#hours) selectZone(this.#zone, this.#shownZone);
     else this.#zone.replaceChildren();
     this.#same = false;
     this.#warn();
@@ -75,7 +81,11 @@ export class Quiet {
     say(this.#problem, this.#same ? this.#text('quiet-same') : '');
   }
 
-  #toggle() { this.#save(this.#switch.checked ? this.#last ?? {from: '22:00', to: '07:00', timezone: ownZone()} : null); }
+  #toggle() {
+    const hours = this.#last ?? {from: '22:00', to: '07:00', timezone: ownZone()};
+
+    this.#save(this.#switch.checked ? {...hours, ...(!hours.timezone && !this.#userZone && {timezone: ownZone()})} : null);
+  }
 
   #change() {
     const from = this.#from.value;
@@ -83,7 +93,8 @@ export class Quiet {
     this.#same = from !== '' && from === to;
     this.#warn();
     const timezone = this.#zone.value;
-    const saved = from === this.#hours?.from && to === this.#hours.to && timezone === (this.#hours.timezone ?? 'UTC');
-    if (from && to && !this.#same && !saved) this.#save({from, to, timezone});
+    const saved = from === this.#hours?.from && to === this.#hours.to && timezone === this.#shownZone;
+    const followsUser = !this.#hours?.timezone && timezone === this.#userZone;
+    if (from && to && !this.#same && !saved) this.#save(followsUser ? {from, to} : {from, to, timezone});
   }
 }

@@ -568,7 +568,9 @@ class QuietHours(_Times, total=False):
     """
 
     timezone: str
-    """A time zone such as `Europe/Berlin`, or an offset. The default is UTC."""
+    """A time zone such as `Europe/Berlin`, or an offset. The default is the user's time zone. If
+    Herald knows none, it is required.
+    """
 
 
 class _Kind(TypedDict):

@@ -1165,7 +1165,10 @@ export interface QuietHours {
    * `24:00`.
    */
   to: string;
-  /** A time zone such as `Europe/Berlin`, or an offset. The default is UTC. */
+  /**
+   * A time zone such as `Europe/Berlin`, or an offset. The default is the user's time zone. If
+   * Herald knows none, it is required.
+   */
   timezone?: string;
 }
 
