@@ -3,14 +3,11 @@ package fallback
 import (
 	"context"
 	"hash/crc32"
-	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/delivery/digests"
-	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox/history"
 )
 
@@ -76,28 +73,6 @@ func (p *postponed) askAppLater(ctx context.Context, userID string, now time.Tim
 	p.f.appOutage.note(userID, cause, next.Sub(now))
 
 	return p.setAlarm(ctx, userID, next, appAlarm)
-}
-
-// leaveAwaitingApp keeps an urgent or locked notification from taking others along that the user may have muted. Those
-// move to a new window. Notifications that are sent alone stay, because each is judged by itself.
-func (s *summary) leaveAwaitingApp(ctx context.Context) error {
-	if sendpolicy.MustWait(s.items) {
-		return nil
-	}
-
-	moves := func(v *sendpolicy.Verdict) bool { return v.AwaitsApp && !v.Alone }
-
-	var moving []*sendpolicy.Verdict
-	for _, v := range slices.Backward(s.items) {
-		if moves(v) {
-			v.Lane = digests.Lane{Workspace: v.DigestWorkspace(), Length: time.Second}
-			moving = append(moving, v)
-		}
-	}
-
-	s.items = slices.DeleteFunc(s.items, moves)
-
-	return s.rejoin(ctx, moving)
 }
 
 // appOutage remembers the last user for whom this node has found that messages must wait for the app.

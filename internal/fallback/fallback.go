@@ -205,6 +205,7 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 		Fetch: d.Preferences, Windows: f.windows,
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}
+	f.windows.OldAge = f.sources.OldAge
 
 	return f
 }

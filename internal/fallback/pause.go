@@ -138,6 +138,30 @@ func (f *Fallback) shortenPauseWindows(ctx context.Context, userID string) (foun
 	return true, err
 }
 
+// releaseOtherWorkspaces makes the other main windows of the user's pause due too, if this one is a summary by age.
+func (s *summary) releaseOtherWorkspaces(ctx context.Context) error {
+	if !sendpolicy.IsSummaryDue(s.items) {
+		return nil
+	}
+
+	windows, err := s.f.windows.Live(ctx, s.entry.UserID)
+
+	for _, w := range windows {
+		if w.Pause != digests.UntilEnd || !w.Open || w.Window == s.stored() {
+			continue
+		}
+
+		timer, unmoved := s.f.windows.MoveAsSummary(ctx, w.Window, time.Time{})
+		err = errors.Join(err, unmoved, s.f.addTimer(ctx, timer))
+	}
+
+	if err != nil { // a window may have been moved without getting its timer
+		err = errors.Join(err, s.f.setRescueAlarm(ctx, s.entry.UserID, nowOf(s.entry)))
+	}
+
+	return err
+}
+
 // findSummaries returns when each of a pause's main windows is due as a summary, by the age of its oldest notification.
 // That time changes if the retention does. isFull reports whether they hold so many notifications that all are due now.
 func (f *Fallback) findSummaries(ctx context.Context, windows []*digests.LiveWindow) (_ map[*digests.LiveWindow]time.Time, isFull bool, _ error) {

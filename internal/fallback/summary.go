@@ -122,6 +122,15 @@ func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error 
 	return cmp.Or(err, s.f.failOutlived(ctx, skipped, s.receivers, s.state))
 }
 
+// leaveBehind moves the notifications that sendpolicy.LeaveBehind selects to a new window.
+func (s *summary) leaveBehind(ctx context.Context) error {
+	var moving []*sendpolicy.Verdict
+	s.items, moving = sendpolicy.LeaveBehind(s.items)
+	slices.Reverse(moving)
+
+	return s.rejoin(ctx, moving)
+}
+
 // splitByWorkspace keeps a custom channel's message from covering several workspaces, because the app may send it through
 // one customer's account. Only release 0.13.0 and earlier ones fill a window like that. The notifications move to their
 // workspaces' windows, and those without a workspace stay. Notifications that are sent alone stay too.

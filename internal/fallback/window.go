@@ -169,6 +169,9 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		}
 	}
 	if state.Open && !state.InOrder {
+		if err := s.releaseOtherWorkspaces(ctx); err != nil {
+			return 0, err
+		}
 		if err := f.windows.Seal(ctx, w); err != nil {
 			return 0, err
 		}
@@ -184,7 +187,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 		return 0, err
 	}
 	if !tooLate {
-		if err := s.leaveAwaitingApp(ctx); err != nil {
+		if err := s.leaveBehind(ctx); err != nil {
 			return 0, err
 		}
 		if err := s.splitByWorkspace(ctx); err != nil {

@@ -152,11 +152,12 @@ func TestExtendingAPauseKeepsTheRhythmOfSummaries(t *testing.T) {
 	d.expectEmails(0)
 
 	d.pass(time.Hour)
-	d.expectText(d.expectEmails(1)[0], "First", "Second", duringPause)
+	d.pass(time.Minute)
+	d.expectSummaries("First", "Second", "At Acme")
 
 	d.notify(`"message":"Third"`, byEmail)
 	d.pass(2 * day)
-	d.expectText(d.expectEmails(2)[1], "At Acme", duringPause)
+	d.expectEmails(2)
 
 	d.pass(day)
 	d.expectText(d.expectEmails(3)[2], "Third", afterPause)
@@ -448,5 +449,84 @@ func TestAPauseDoesNotHoldWhatQuietHoursHavePostponed(t *testing.T) {
 
 	if got := d.emailStep(id); strings.Contains(got.Detail, "pause") {
 		t.Error(got.Detail)
+	}
+}
+
+// expectSummaries fails unless exactly two emails have arrived, both as summaries, and one of them has each text.
+func (d deployment) expectSummaries(texts ...string) {
+	d.t.Helper()
+
+	var both site.Message
+	for _, m := range d.expectEmails(2) {
+		d.expectText(m, duringPause)
+		both.Plain += m.Plain
+		both.HTML += m.HTML
+	}
+
+	d.expectText(both, texts...)
+}
+
+func TestASummaryByAgeReleasesAllWorkspaces(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, retention("7d"))
+	d.call("PUT", "/workspaces/acme", `{"name":"Acme"}`)
+	d.pauseFor(30 * day)
+
+	d.notify(`"message":"The oldest"`, byEmail)
+	d.pass(2 * day)
+	atAcme := d.notify(`"message":"At Acme","workspace":"acme"`, byEmail)
+	d.pass(time.Minute)
+	d.expectForecast(atAcme, sunday.Add(6*day), "in a summary")
+
+	d.pass(4*day - time.Hour)
+	d.expectEmails(0)
+
+	d.pass(time.Hour)
+	d.pass(time.Minute)
+	d.expectSummaries("The oldest", "At Acme")
+
+	d.notify(`"message":"Later","workspace":"acme"`, byEmail)
+	d.pass(5 * day)
+	d.expectEmails(2)
+}
+
+func TestAnUrgentTextTakesNoOthersThroughAPause(t *testing.T) {
+	const bySMS = `"fallback":{"after":1,"via":["sms"],"digest":1}`
+
+	// The quiet hours end after three hours.
+	for pause, want := range map[time.Duration]int{time.Hour: 2, day: 1} {
+		t.Run(pause.String(), func(t *testing.T) {
+			t.Parallel()
+
+			d := start(t, site.Options{SMS: true})
+			d.prefer(`{"linked":{"sms":{}}}`)
+			d.prefer(quietAfternoon)
+			d.pauseFor(pause)
+
+			id := d.notify(`"message":"A like"`, bySMS)
+			d.pass(time.Minute)
+			d.notify(`"message":"An alarm","urgency":"high"`, strings.Replace(bySMS, `"after":1`, `"after":60`, 1))
+
+			if got := d.stepOf(id, "sms"); strings.Contains(got.Detail, "will be skipped") != (want == 1) {
+				t.Errorf("the forecast is %+v", got)
+			}
+
+			d.pass(time.Minute)
+			d.pass(time.Minute)
+
+			got := d.Received()
+			if len(got) != 1 || !strings.Contains(got[0].Text, "An alarm") || strings.Contains(got[0].Text, "A like") {
+				t.Fatalf("during the pause: %+v", got)
+			}
+
+			d.pass(3 * time.Hour)
+			d.pass(time.Minute)
+
+			got = d.Received()
+			if len(got) != want || (want == 2 && !strings.Contains(got[1].Text, "A like")) {
+				t.Errorf("after the quiet hours: %+v", got)
+			}
+		})
 	}
 }

@@ -232,3 +232,39 @@ func TestTheTimelineDoesNotBlameANewerEventWhenTheRetentionHasRemovedAGroup(t *t
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestEachMemberOfALongDigestFailsAfterTheRetention(t *testing.T) {
+	t.Parallel()
+
+	const inDigest = `"fallback":{"after":1,"unless":"read","via":["email"],"digest":60}`
+
+	d := start(t, retention("8h"))
+	d.Hold()
+
+	var lost []string
+	for range 10 {
+		lost = append(lost, d.notify(`"message":"Lost"`, inDigest))
+	}
+
+	d.pass(2 * time.Minute)
+	d.pass(5 * time.Hour)
+
+	for range 70 {
+		d.notify(`"message":"Still stored"`, inDigest)
+	}
+
+	// Quiet hours keep the digest from being reviewed, while further notifications join it.
+	d.prefer(`{"quietHours":{"from":"00:00","to":"24:00"}}`)
+	d.Release()
+	d.pass(2 * time.Minute)
+	d.pass(4 * time.Hour)
+
+	for range 10 {
+		d.notify(`"message":"After the retention"`, inDigest)
+	}
+
+	d.pass(2 * time.Minute)
+	d.prefer(`{"quietHours":null}`)
+	d.pass(time.Minute)
+	d.expectGivenUp("email", lost...)
+}

@@ -53,6 +53,10 @@ var (
 
 // Store has the windows of all users. It is safe for concurrent use.
 type Store struct {
+	// OldAge returns the age from which a notification is near the end of the retention. Such members of a waiting
+	// window are never pruned, so that their failure can be recorded. It may be nil, or set before the first join.
+	OldAge func() time.Duration
+
 	rdb    redisx.Commands
 	keys   inbox.Keys
 	budget time.Duration
@@ -60,7 +64,7 @@ type Store struct {
 
 // New returns a Store. budget is the timeout of one call to Redis.
 func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Store {
-	return &Store{rdb, inbox.Keys{Keyspace: keys}, budget}
+	return &Store{rdb: rdb, keys: inbox.Keys{Keyspace: keys}, budget: budget}
 }
 
 // windowsKey: hash; "<channel>", or "<channel>/<lane>" → its open window; "<channel> <window> l" → that lane;
@@ -160,8 +164,14 @@ func (s *Store) joinFrom(ctx context.Context, w Window, from, opener notify.ID, 
 	if w.ID != 0 {
 		only = decimal(w.ID)
 	}
+
+	oldAge := keep
+	if s.OldAge != nil {
+		oldAge = s.OldAge()
+	}
+
 	v, err := s.run(ctx, joinScript, w.UserID, redisx.Values{
-		"events": inbox.EventList(events), "opener": decimal(opener), "leaves": decimal(from),
+		"events": inbox.EventList(events), "opener": decimal(opener), "leaves": decimal(from), "oldAge": decimal(oldAge.Milliseconds()),
 		"channel": w.Channel, "id": decimal(m.ID), "code": m.Code, "group": group.Key, "origin": decimal(group.Origin), "only": only,
 		"length": decimal(f.Digest.Milliseconds()), "keep": decimal(keep.Milliseconds()), "lane": lane.name(), "at": decimal(lane.Closes),
 		"inOrder": redisx.Flag(lane.Resource == InOrder.Resource), "urgent": redisx.Flag(urgency == notify.UrgencyHigh),

@@ -16,6 +16,7 @@
 --   at      when the lane's window closes, Unix ms, or 0 if length decides that
 --   inOrder whether the lane is InOrder (lane.go)
 --   urgent  whether the notification is urgent
+--   oldAge  Store.OldAge, ms
 --
 -- Returns {window, when it closes, 1 if its lane has an hour or a pause, else 0}, or {} if the notification is gone or its window has ended.
 -- It also returns {} if the window needs no further timer.
@@ -23,7 +24,7 @@
 --#include inbox/clock.lua inbox/digits.lua inbox/owed.lua prune.lua
 --#settings MOST_FIELDS MOST_THINGS STALE_AFTER WIDTH
 --#keys windows members log changes?
---#args channel id code length:number keep:number group origin:number events opener only leaves lane at:number inOrder:bool urgent:bool
+--#args channel id code length:number keep:number group origin:number events opener only leaves lane at:number inOrder:bool urgent:bool oldAge:number
 
 local keys = rowAt(1)
 local call, windows, members, log = redis.call, keys.windows, keys.members, keys.log
@@ -152,5 +153,5 @@ for _, key in ipairs({ windows, members }) do
 end
 
 pruneOldest(members, windows, log, digits(now - keep))
-pruneMembers(members, log, name .. id, previous)
+pruneMembers(members, windows, log, name .. id, previous, now - oldAge)
 return hasTimer and {} or { window, closes, at > 0 and 1 or 0 }

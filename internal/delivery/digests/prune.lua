@@ -19,6 +19,8 @@ local function itemIn(member) return string.match(member, '^%S+ %d+ (%d+)') end
 -- Returns the name of the series (inbox/series.go) in a member or a code, or nil. It follows via.SeriesMark.
 local function seriesIn(text) return string.match(text, '@w(%S+)') end
 
+local function isWaiting(windows, member) return redis.call('HEXISTS', windows, string.match(member, '^%S+ %d+')) == 1 end
+
 local function isStored(log, id) return redis.call('XRANGE', log, id .. '-0', id .. '-0')[1] end
 
 -- Reports whether the member's group still has an event in the member's window, according to the group's record of its
@@ -56,8 +58,7 @@ end
 -- weeks would keep members for years, because each digest renews the key.
 local function pruneOldest(members, windows, log, before)
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', members, '-inf', '(' .. before, 'LIMIT', '0', digits(STEP))) do
-    local isWaiting = redis.call('HEXISTS', windows, string.match(member, '^%S+ %d+')) == 1
-    if isWaiting or isStored(log, itemIn(member)) or isAwaited(log, member) then
+    if isWaiting(windows, member) or isStored(log, itemIn(member)) or isAwaited(log, member) then
       return
     end
 
@@ -72,7 +73,10 @@ end
 --
 -- If join.lua has just added a member for a group, `previous` is the member that represented that group before.
 -- Otherwise it is nil or false.
-local function pruneMembers(members, log, seed, previous)
+--
+-- A member with an ID below `old` stays while its window waits. The retention may have removed its notification, which
+-- then needs a record of the failure. Younger members must go, or a flood that the log has dropped would fill the set.
+local function pruneMembers(members, windows, log, seed, previous, old)
   local count = redis.call('ZCARD', members)
   if count <= FEW_MEMBERS then
     return
@@ -99,7 +103,8 @@ local function pruneMembers(members, log, seed, previous)
   end
 
   for _, member in ipairs(gone) do
-    if not isAwaited(log, member) then
+    local mayFail = tonumber(itemIn(member)) < old and isWaiting(windows, member)
+    if not mayFail and not isAwaited(log, member) then
       redis.call('ZREM', members, member)
     end
   end

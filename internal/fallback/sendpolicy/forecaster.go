@@ -106,6 +106,7 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 		needed = []*Verdict{first}
 		m.remove(candidateOf[first])
 	} else if m.Window != nil && !waits {
+		needed = p.seal(m, needed, candidateOf)
 		needed = m.keepLoners(needed, candidateOf)
 	}
 
@@ -125,12 +126,27 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	return waits || m.Window == nil || len(m.Candidates) == 0
 }
 
+// seal simulates what the sender does to other windows just before it sends a digest. It returns the verdicts that stay
+// in the digest.
+func (p *forecaster) seal(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
+	m.Window.Open = false
+	if IsSummaryDue(needed) {
+		p.closePause(m.next, 0)
+	}
+
+	staying, moving := LeaveBehind(needed)
+	for _, v := range moving {
+		p.joinWindow(m, candidateOf[v], v)
+	}
+
+	return staying
+}
+
 // keepLoners turns a digest that is sent into the sequence of those notifications that need a message of their own. It
 // returns the other verdicts, which the digest lists.
 func (m *PendingMessage) keepLoners(needed []*Verdict, candidateOf map[*Verdict]*Candidate) (listed []*Verdict) {
 	m.Candidates = nil
 	m.onlyLoners = true
-	m.Window.Open = false
 	m.Window.Summary = !needed[0].Recipient.PauseEnd().IsZero()
 
 	for _, v := range needed {
@@ -189,13 +205,13 @@ func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidat
 		}
 	}
 
-	p.closeFullPause(m.next)
+	p.closePause(m.next, p.limits.Count)
 
 	return slices.DeleteFunc(needed, IsHeldByPause)
 }
 
-// closeFullPause simulates how the windows of a pause close at the given time if they hold too many notifications.
-func (p *forecaster) closeFullPause(at time.Time) {
+// closePause simulates how the windows of a pause close at the given time if they hold at least minCount notifications.
+func (p *forecaster) closePause(at time.Time, minCount int) {
 	var windows []*PendingMessage
 	count := 0
 
@@ -206,7 +222,7 @@ func (p *forecaster) closeFullPause(at time.Time) {
 		}
 	}
 
-	if count < p.limits.Count {
+	if count < minCount {
 		return
 	}
 

@@ -286,8 +286,11 @@ func (s *FactLoader) loadRecipient(ctx context.Context, items []*Item) error {
 
 // IsOld reports whether a notification is in the last quarter of the time for which it is kept, or past that time.
 func (s *FactLoader) IsOld(id notify.ID) bool {
-	return time.Since(time.UnixMilli(int64(id))) > s.KeptFor()/4*3
+	return time.Since(time.UnixMilli(int64(id))) > s.OldAge()
 }
+
+// OldAge returns the age from which IsOld is true.
+func (s *FactLoader) OldAge() time.Duration { return s.KeptFor() / 4 * 3 }
 
 // KeptFor returns how long notifications are kept now.
 func (s *FactLoader) KeptFor() time.Duration {

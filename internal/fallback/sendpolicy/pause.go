@@ -19,7 +19,8 @@ import (
 // delivery.Decide).
 //
 // A pause may last longer than notifications are kept. So the window closes earlier if its oldest notification gets too
-// old, or if it holds too many (see SummaryLimits). All of its notifications are then sent as a summary.
+// old, or if it holds too many (see SummaryLimits). All that the pause holds is then sent, as one summary for each
+// workspace.
 
 const (
 	// retentionMargin is the time that an email gets to pass through its queue before the retention ends.
@@ -92,9 +93,14 @@ func (c *Candidate) applyPause(v *Verdict, due ...*Item) {
 // ReleaseSummary takes all verdicts of a digest window that are not skipped. If one of them has been held for so long
 // that a summary is due, it changes them so that the pause holds none.
 func ReleaseSummary(needed []*Verdict) {
-	if slices.ContainsFunc(needed, func(v *Verdict) bool { return v.overdue }) {
+	if IsSummaryDue(needed) {
 		ignorePause(needed)
 	}
+}
+
+// IsSummaryDue reports whether the user's pause has held one of the verdicts for so long that a summary is due.
+func IsSummaryDue(needed []*Verdict) bool {
+	return slices.ContainsFunc(needed, func(v *Verdict) bool { return v.overdue })
 }
 
 func ignorePause(needed []*Verdict) {

@@ -96,9 +96,6 @@ func (v *Verdict) Items() []*Item {
 	return items
 }
 
-// DigestWorkspace returns the workspace whose digest windows the message would join, or "" for the shared ones.
-func (v *Verdict) DigestWorkspace() string { return v.workspace }
-
 // Source returns the workspace and kind under which the message is queued. A group uses the kind of its first due
 // event, even if the message leads with a newer event.
 func (v *Verdict) Source() delivery.Source {
@@ -180,4 +177,26 @@ func Split(verdicts []*Verdict) (needed, skipped []*Verdict) {
 // for example because it is urgent, the whole digest is sent.
 func MustWait(needed []*Verdict) bool {
 	return len(needed) > 0 && !slices.ContainsFunc(needed, func(v *Verdict) bool { return v.Action == delivery.Send })
+}
+
+// LeaveBehind takes the verdicts of a digest. If an urgent or locked notification sends it, that must not take along
+// what the user may have muted in the app, or what the user's pause would skip if quiet hours did not hold it. Those
+// verdicts get the lane of a new window. Notifications that are sent alone stay, because each is judged by itself.
+func LeaveBehind(needed []*Verdict) (staying, moving []*Verdict) {
+	if MustWait(needed) {
+		return needed, nil
+	}
+
+	for _, v := range needed {
+		isPaused := v.Paused && v.Action == delivery.Wait && !v.Channel.Scheduled
+		if v.Alone || (!v.AwaitsApp && !isPaused) {
+			staying = append(staying, v)
+			continue
+		}
+
+		v.Lane = digests.Lane{Workspace: v.workspace, Length: time.Second}
+		moving = append(moving, v)
+	}
+
+	return staying, moving
 }
