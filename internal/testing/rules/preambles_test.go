@@ -66,8 +66,8 @@ var commandsPreamble = []string{
 	"Only `import` and `restore` create the directory if it doesn't exist. Run any command that uses the " +
 		"directory as its owner or as root. If you run it as root, it starts the Redis server as the owner.",
 	"These commands, and `serve` too, exit with 2 when trying again can't help. That happens if the Redis " +
-		"server program is missing or too old, if `redis.conf` in the directory has a mistake, or if the server " +
-		"can't read the data.",
+		"server program is missing or too old, if `redis.conf` in the directory has a mistake, if the directory " +
+		"has lost data, or if the server can't read the data.",
 }
 
 var routesPreamble = []string{
