@@ -19,6 +19,13 @@ func writesOf(t *testing.T, g *apptest.Gateway) (health writesHealth) {
 	return health
 }
 
+func adminStats(t *testing.T, g *apptest.Gateway) string {
+	admin := *g
+	admin.URL = g.AdminURL
+
+	return admin.Do("GET", "/stats.json", "").Body
+}
+
 // replicatedWrites has a request for each way in which a write waits.
 var replicatedWrites = map[string]struct{ method, path, body string }{
 	"publish":   {"POST", "/notify", `{"userId":"ana","message":1}`},
@@ -73,6 +80,10 @@ func TestWritesSucceedAndAreReportedAsUnprotectedWhileTheReplicaIsDown(t *testin
 	if !strings.Contains(g.Metrics(), metric+"1\n") {
 		t.Error("the metric is not 1")
 	}
+
+	await.True(t, "the dashboard reports it", func() bool {
+		return strings.Contains(adminStats(t, g), `"title":"Writes are unprotected"`)
+	})
 }
 
 func TestWaitReplicasZeroNeverWaits(t *testing.T) {
