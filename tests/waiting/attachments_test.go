@@ -49,7 +49,7 @@ func TestEachNotificationWithFilesWaitsAndGetsItsOwnEmail(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			d := start(t, site.Options{})
+			d := start(t, retention("7d"))
 			d.prefer(c.preferences)
 
 			names := []string{"first", "second", "third", "fourth"}

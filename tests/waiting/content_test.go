@@ -73,7 +73,7 @@ func TestRequiredEmailsThatDoNotFitAreNeverOnlyCounted(t *testing.T) {
 
 	const invoices = 20
 
-	d := start(t, site.Options{})
+	d := start(t, retention("7d"))
 	d.pauseFor(20 * day)
 
 	for i := range invoices {

@@ -359,7 +359,7 @@ func TestLeftoverFilesWaitDuringTheNextPause(t *testing.T) {
 func TestTheFilesOfASummaryGoOnDuringThePause(t *testing.T) {
 	t.Parallel()
 
-	d := start(t, site.Options{Env: []string{"HERALD_FLOOD_LIMIT=2/1h"}})
+	d := start(t, site.Options{Env: []string{"HERALD_FLOOD_LIMIT=2/1h", "HERALD_LOG_RETENTION=7d"}})
 	d.pauseFor(30 * day)
 
 	names := numbered("invoice", 5)

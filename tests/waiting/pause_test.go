@@ -88,7 +88,7 @@ func eachDeployment(t *testing.T, test func(t *testing.T, d deployment, summaryE
 		"7d":      {retention("7d"), 6 * day},
 		"auto":    {retention("auto"), 14 * day},
 		"90d":     {retention("90d"), 14 * day},
-		"Cluster": {site.Options{Cluster: true}, 6 * day},
+		"Cluster": {site.Options{Cluster: true, Env: []string{"HERALD_LOG_RETENTION=7d"}}, 6 * day},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
