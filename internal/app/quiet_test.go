@@ -193,7 +193,7 @@ func TestPagesAgreeWithTheInboxInQuietHours(t *testing.T) {
 		u.awaitLive()
 
 		u.call("PUT", "/preferences", quietAllDay)
-		u.call("DELETE", fmt.Sprint("/notifications/", u.publish(key+`,"message":4`)), "")
+		u.call("DELETE", fmt.Sprint("/notifications/", u.publish(key+`,"message":4`), "?only=group"), "")
 		both("[] 0", "[] 0") // with its replacement, the old item goes too
 
 		u.call("PATCH", fmt.Sprint("/notifications/", u.publish(`"message":5`)), `{"message":6}`)
