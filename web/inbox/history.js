@@ -26,6 +26,7 @@ export class History {
   #steps = /** @type {Step[]} */ ([]);
   #outdated = /** @type {Set<number>} */ (new Set()); // ids that were recalled or edited since the first step
   #undoing = Promise.resolve();
+  #queued = 0; // steps that wait to be undone, and so still need #outdated
   #notice = /** @type {Notice} */ ({});
   #announced = this.#notice;
 
@@ -68,13 +69,14 @@ export class History {
     this.#focus(); // the button disappears
     this.#notice = {};
     this.#changed();
+    this.#queued++;
     this.#undoing = this.#undoing.then(() => this.#restore(step));
 
     return true;
   }
 
   /** @param {number} id of a notification that was recalled or edited */
-  outdate(id) { if (this.#steps.length) this.#outdated.add(id); }
+  outdate(id) { if (this.#steps.length || this.#queued) this.#outdated.add(id); }
 
   clear() {
     this.#steps = [];
@@ -122,6 +124,7 @@ export class History {
     await step.outcome;
 
     const outcome = step.undo(this.#outdated);
+    this.#queued--;
     this.#changed(true);
     this.#focus(step.key);
 
