@@ -120,8 +120,9 @@ type Fallback struct {
 
 	changed     changes
 	appOutage   appOutage
-	dropped     recent.Map[string, bool] // by droppedKey or headKey: what Refresh has just left out of a message
-	failures    redisx.Throttle          // of log lines
+	dropped     recent.Map[string, bool]   // by droppedKey or headKey: what Refresh has just left out of a message
+	followed    recent.Map[string, string] // by headKey: the event ID that Refresh has just given a replaced message
+	failures    redisx.Throttle            // of log lines
 	unaddressed redisx.Throttle
 }
 
@@ -156,6 +157,7 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 	}
 	f := &Fallback{d: d, log: o.Log, past: o.History, rdb: rdb, keys: o.Keys, budget: cmp.Or(o.Queue.Budget, delayed.DefaultBudget)}
 	f.dropped.Life = droppedFor
+	f.followed.Life = droppedFor
 	f.changed.wake, f.changed.users = make(chan struct{}, 1), map[string]bool{}
 
 	f.boxes = d.Broker.Boxes()

@@ -47,6 +47,10 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		return m, false, err
 	}
 
+	if !isDigest && s.items[0].Waiter != nil {
+		f.followed.Set(headKey(name, userID, eventID), delivery.EventID(userID, s.items[0].ID))
+	}
+
 	if id, single := delivery.ParseEventID(eventID); single && s.items[0].Group != nil {
 		v := s.items[0]
 		isHead := func(it *sendpolicy.Item) bool { return it.ID == id }

@@ -54,6 +54,11 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 		d.Detail = delivery.QueueFull
 	}
 
+	// A channel gives up under the ID that it has stored, although its last attempt had a replacement.
+	if newest, ok := f.followed.Get(headKey(channel, a.UserID, a.ID)); ok {
+		a.ID = newest
+	}
+
 	if id, ok := delivery.ParseEventID(a.ID); ok {
 		f.report(ctx, channel, a.UserID, id, delivery.ResendOf(a.ID), d)
 	} else if id, ok := delivery.ParseDigestID(a.ID); ok {

@@ -391,3 +391,16 @@ func TestARetryForOneBrowserLeavesTheReplacementToAll(t *testing.T) {
 	a.pass(4 * time.Hour)
 	a.expect("webpush", "2 3 3 3")
 }
+
+func TestAFailedWaitIsListedUnderTheNewestNotification(t *testing.T) {
+	a := startAlert(t, site.Options{}, `"fallback":{"after":"5h","via":["sms"]}`)
+	a.Busy("sms", true)
+
+	a.repeat(1)
+	a.pass(5 * time.Hour)
+	a.repeat(1)
+	a.pass(6 * time.Hour)
+	a.pass(8 * day)
+
+	a.expectGivenUp("sms", a.newest())
+}
