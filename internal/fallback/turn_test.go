@@ -276,9 +276,9 @@ func TestQuietHoursEndBeforeTheTurnThatMetThem(t *testing.T) {
 	member := o.rdb.ZRange(ctx, items, 0, 0).Val()[0]
 	o.must(o.rdb.ZAdd(ctx, items, redis.Z{Score: float64(it.Added + 60_000), Member: member}).Err()) // the claim
 	o.must(f.postpone(ctx, ch, it, 0))
-	o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now()))
+	o.must(f.postponed[delivery.MainPartition].ring(ctx, delayed.Entry{UserID: "alice", Added: time.Now().UnixMilli()}))
 	o.must(o.rdb.ZRem(ctx, items, member).Err()) // the end of the turn
-	if o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now())); o.queued("pager") != 1 {
+	if o.must(f.postponed[delivery.MainPartition].ring(ctx, delayed.Entry{UserID: "alice", Added: time.Now().UnixMilli()})); o.queued("pager") != 1 {
 		t.Error("the message is lost")
 	}
 }
@@ -329,7 +329,7 @@ func TestQuietHoursBeginAgainWhileAMessageIsReleased(t *testing.T) {
 	}))
 
 	for range 2 {
-		o.must(f.postponed[delivery.MainPartition].ring(ctx, "alice", time.Now()))
+		o.must(f.postponed[delivery.MainPartition].ring(ctx, delayed.Entry{UserID: "alice", Added: time.Now().UnixMilli()}))
 	}
 
 	if !hadTurn.Load() || o.queued("pager") != 1 {
