@@ -5,7 +5,7 @@ import { labels, time } from './timeline.js';
 /**
  * @typedef {import('./client/src/server/schema.js').Preferences & {emailSchedule?: Record<string, string>, digestAt?: string,
  *   unsubscribed?: string[]}} Preferences
- * @typedef {{email: string, locale?: string, bounced?: {at: number, detail: string}}} Contact
+ * @typedef {{email: string, locale?: string, timezone?: string, bounced?: {at: number, detail: string}}} Contact
  * @typedef {{openedAt: string, transport: string, session?: string, position?: number, waitingBytes?: number}} Connection
  * @typedef {{name: string, host?: string, silent?: string, problem?: string, connections: Connection[]}} Gateway
  * @typedef {{problem?: string, lastId: number, readUpTo: number, unread: number, sessions?: number,

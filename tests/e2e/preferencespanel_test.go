@@ -183,7 +183,7 @@ func TestPreferencesPanel(t *testing.T) {
 	set("from", "20:00")
 	p.await("changes that are undone", notice+`.includes("undone") && `+ticks("~~ (x)o xx xo o(o)")+` && `+panelPart("from")+`[0].value === "22:30"`)
 	p.look("offline")
-	g.Backend("PUT", "/users/alice/preferences", `{"muted":["old.*"]}`)
+	g.Backend("PATCH", "/users/alice/preferences", `{"muted":["old.*"],"channels":null,"quietHours":null}`)
 	proxy.Pass()
 	p.await("what changed meanwhile", ticks(defaultTicks+" o(o)")+` && `+panelPart("from")+`.length === 0`)
 
