@@ -159,6 +159,9 @@ func (c copier) removeEarlierAttempt(ctx context.Context) error {
 // copyAndVerify copies all keys and verifies the result. If both succeed, it removes the Cluster's "unfinished" mark.
 func (c copier) copyAndVerify(ctx context.Context) (copied int64, err error) {
 	err = c.scan(ctx, c.from, func(keys []string) error {
+		// The Cluster must pass the check at startup itself.
+		keys = slices.DeleteFunc(keys, func(key string) bool { return key == redisinfo.PassedFamily.Key(c.space) })
+
 		copied += int64(len(keys))
 		if err := copyKeys(ctx, c.from, c.to, keys); err != nil {
 			return err
