@@ -74,8 +74,11 @@ func (s *stage) backUpAndRestore(t *testing.T, writer, reader string) {
 func (s *stage) restore(t *testing.T, program, file string) {
 	t.Helper()
 
+	help := exec.CommandContext(t.Context(), program, "restore", "--help")
+	help.Env = s.settings
+
 	args := []string{"restore", file}
-	if strings.Contains(string(output(t, exec.CommandContext(t.Context(), program, "restore", "--help"))), "--resume") {
+	if strings.Contains(string(output(t, help)), "--resume") {
 		args = append(args, "--resume")
 	}
 
