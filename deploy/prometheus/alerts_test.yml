@@ -8,7 +8,7 @@ tests:
       - {series: 'herald_ready', values: 1+0x120}
       - {series: 'herald_redis_up', values: 1+0x120}
       - {series: 'herald_sick_shards', values: 0+0x120}
-      - {series: 'herald_redis_unprotected_primaries', values: 0+0x117 1+0x2}
+      - {series: 'herald_redis_unprotected_primaries', values: 0+0x120}
       - {series: 'herald_redis_finding{check="memory"}', values: 0+0x120}
       - {series: 'herald_redis_finding{check="policy"}', values: 1+0x120}
       - {series: 'herald_http_refused_total{status="401"}', values: 0+600x120}
