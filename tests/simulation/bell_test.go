@@ -20,10 +20,7 @@ func (j *judge) judgeBells(r *rest) {
 		for _, i := range bell {
 			found := i.Traces
 
-			// Without only=event, a recall hides an earlier event, but leaves it in the count.
-			counted := !found.shows(n.id) && n.was(r.Looked, "withdrawn") != no
-
-			if found.names(n.id) && present == no && !counted {
+			if found.names(n.id) && present == no {
 				j.blame("bell has too much", n, "is in the bell at %s, but was not stored or is gone", at)
 			}
 
@@ -101,7 +98,7 @@ func (j *judge) judgeCount(n *notice, bell []item, s span) {
 			least++
 		}
 
-		if o.inBell(s) != no || o.was(s, "withdrawn") != no {
+		if o.inBell(s) != no {
 			most++
 		}
 	}

@@ -13,6 +13,7 @@ import (
 func (j *judge) judgeChoices() {
 	for _, user := range slices.Sorted(maps.Keys(j.People)) {
 		var before person
+		owned := ownership{}
 		var subscribed *person // her choices before she unsubscribed, unless she has changed them since
 
 		for _, c := range j.People[user] {
@@ -24,8 +25,8 @@ func (j *judge) judgeChoices() {
 			}
 
 			problems := []string{
-				j.wrongSwitch(before, c, subscribed), j.wrongWorkspaceSwitch(before, c), j.wrongSchedule(c), j.wrongAdvice(c),
-				wrongWrite(before, c), wrongLink(before, c), wrongPause(before, c),
+				j.wrongSwitch(before, c, subscribed), j.wrongWorkspaceSwitch(before, c, owned), j.wrongSchedule(c), j.wrongAdvice(c),
+				wrongWrite(before, c, owned), wrongRejection(before, c), wrongLink(before, c), wrongPause(before, c),
 			}
 
 			for _, problem := range problems {
@@ -37,6 +38,7 @@ func (j *judge) judgeChoices() {
 				}
 			}
 
+			owned.learn(before, c)
 			before = c.person
 		}
 	}
@@ -90,7 +92,7 @@ func (j *judge) wrongSchedule(c change) string {
 }
 
 // wrongWrite checks that a PUT or PATCH leaves exactly the expected document, and changes no other.
-func wrongWrite(before person, c change) string {
+func wrongWrite(before person, c change, owned ownership) string {
 	if c.Step.Do != prefer {
 		return ""
 	}
@@ -100,12 +102,20 @@ func wrongWrite(before person, c change) string {
 		got := leavesOf(c.layer(workspace))
 
 		switch {
+		case c.Refused:
 		case workspace == c.Step.Workspace:
 			want = expectedLeaves(before.layer(workspace), c.Step)
-			before.keepUnsubscribeFromAll(workspace, want, got)
+			owned.keep(before, c.Step, want, got)
+			before.allowIgnoredSwitches(c.Step, want, got)
+			before.keepUnsubscribeFromAll(c.Step, want, got)
 		case c.Step.Workspace == "" && turnsOff(c.Step.Body): // see wrongWorkspaceSwitch
-			maps.DeleteFunc(want, isSwitch)
-			maps.DeleteFunc(got, isSwitch)
+			mayChange := func(name, _ string) bool {
+				kept := c.Step.isBackendPut() && owned[preferenceEntry{workspace, name}] == yes
+				return strings.HasPrefix(name, "/channels") && !kept
+			}
+
+			maps.DeleteFunc(want, mayChange)
+			maps.DeleteFunc(got, mayChange)
 		}
 
 		dropEndedPause(want, c.To)
@@ -130,24 +140,25 @@ func expectedLeaves(before preferences, write step) map[string]string {
 		maps.DeleteFunc(want, func(name, _ string) bool { return name == path || strings.HasPrefix(name, path+"/") })
 	}
 
-	// A PUT always replaces these three fields, and any other only if it has it.
+	// A PUT always replaces these three fields, and any other only if it has it. See also ownership.keep.
 	if write.How == "PUT" {
 		for _, path := range slices.AppendSeq([]string{"/muted", "/channels", "/quiethours"}, maps.Keys(written)) {
 			remove("/" + strings.Split(path, "/")[1])
 		}
 	}
 
-	for name, value := range written {
+	for name := range written {
 		remove(name)
-		want[name] = value
 	}
 
-	// An unsubscribe lasts until a write turns on email for its own pattern.
+	maps.Copy(want, written)
+
+	// An unsubscribe lasts until a PATCH turns on email for its own pattern.
 	var unsubscribed []string
 
 	for _, pattern := range before.Unsubscribed {
 		name := "/channels/" + pattern + "/email"
-		if want[name] != "true" {
+		if want[name] != "true" || write.How == "PUT" {
 			want[name] = "false"
 			unsubscribed = append(unsubscribed, pattern)
 		}
@@ -160,10 +171,13 @@ func expectedLeaves(before preferences, write step) map[string]string {
 
 // keepUnsubscribeFromAll adds an unsubscribe from all email to the leaves that a write must leave. A document does not
 // tell it from an ordinary switch, so only the user's steps do.
-func (p person) keepUnsubscribeFromAll(workspace string, want, got map[string]string) {
+func (p person) keepUnsubscribeFromAll(write step, want, got map[string]string) {
 	const name = "/channels/*/email"
 
-	if want[name] != "" || leavesOf(p.layer(workspace))[name] != "false" {
+	workspace := write.Workspace
+	patched := want[name] != "" && write.How == "PATCH"
+
+	if patched || leavesOf(p.layer(workspace))[name] != "false" {
 		return
 	}
 
@@ -173,7 +187,49 @@ func (p person) keepUnsubscribeFromAll(workspace string, want, got map[string]st
 	}
 }
 
-func isSwitch(name, _ string) bool { return strings.HasPrefix(name, "/channels") }
+func lacksZone(body string) bool {
+	hours := preferencesIn(body).QuietHours
+
+	return hours.From != "" && hours.Timezone == ""
+}
+
+// wrongRejection checks that new quiet hours without a zone are rejected exactly if the gateway has none for the user.
+func wrongRejection(before person, c change) string {
+	if c.Step.Do != prefer || !lacksZone(c.Step.Body) {
+		return ""
+	}
+
+	written := preferencesIn(c.Step.Body)
+	hasZone := before.Zone+before.General.Timezone+written.Timezone != ""
+	want := verdictOf(!hasZone && written.QuietHours != before.General.QuietHours)
+
+	// The gateway need not ask the app during a write.
+	if before.App.QuietHours.Timezone != "" {
+		want = min(want, maybe)
+	}
+
+	if !want.allows(c.Refused) {
+		return fmt.Sprintf("quiet hours without a zone were rejected: %t", c.Refused)
+	}
+
+	return ""
+}
+
+// allowIgnoredSwitches lets a PUT ignore the switches that would turn on email after an unsubscribe. wrongSwitch checks
+// that it has.
+func (p person) allowIgnoredSwitches(write step, want, got map[string]string) {
+	if write.How != "PUT" || !p.HasUnsubscribed {
+		return
+	}
+
+	for name, value := range want {
+		if strings.HasSuffix(name, "/email") && value == "true" {
+			want[name] = got[name]
+		}
+	}
+}
+
+func (s step) isBackendPut() bool { return s.Backend && s.How == "PUT" }
 
 func turnsOff(body string) bool {
 	return strings.Contains(body, "false") || strings.Contains(body, `"muted":[`)
@@ -188,7 +244,8 @@ func dropEndedPause(leaves map[string]string, now time.Time) {
 }
 
 // wrongWorkspaceSwitch checks that a general write turns off in each workspace what it turns off in general.
-func (j *judge) wrongWorkspaceSwitch(before person, c change) string {
+// A backend's PUT leaves the user's own switches alone.
+func (j *judge) wrongWorkspaceSwitch(before person, c change, owned ownership) string {
 	if c.Step.Do != prefer || c.Step.Workspace != "" || !turnsOff(c.Step.Body) {
 		return ""
 	}
@@ -198,7 +255,10 @@ func (j *judge) wrongWorkspaceSwitch(before person, c change) string {
 			for _, kind := range kinds {
 				on, set := c.General.Channels[pattern][channel]
 				turnedOff := before.wants(j.setup, kind, "", channel) && !c.wants(j.setup, kind, "", channel)
-				stillOn := func(workspace string) bool { return c.wants(j.setup, kind, workspace, channel) }
+				stillOn := func(workspace string) bool {
+					kept := c.Step.isBackendPut() && owned.mayHaveSwitch(workspace, kind, channel)
+					return c.wants(j.setup, kind, workspace, channel) && !kept
+				}
 
 				if set && !on && matchesAny([]string{pattern}, kind) && turnedOff && slices.ContainsFunc(workspaces, stillOn) {
 					return fmt.Sprintf("%s of %s is still on in a workspace", channel, kind)
@@ -254,6 +314,15 @@ func leavesOf(document any) map[string]string {
 			}
 		default:
 			leaves[name] = fmt.Sprint(value)
+		}
+
+		// Each muted kind is an entry of its own.
+		if patterns, ok := value.([]any); ok && name == "/muted" {
+			leaves[name] = ""
+
+			for _, pattern := range patterns {
+				leaves[fmt.Sprint(name, "/", pattern)] = "true"
+			}
 		}
 	}
 

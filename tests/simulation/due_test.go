@@ -27,8 +27,9 @@ func (n *notice) due(channel string) span {
 	}
 
 	after := n.stepVia(channel).After
+	began := n.waitBegan(channel)
 
-	return span{n.born.From.Add(after - earlySlack), n.born.To.Add(after + lateSlack)}
+	return span{began.From.Add(after - earlySlack), began.To.Add(after + lateSlack)}
 }
 
 // firstCheck returns the earliest time at which the reader's settings can decide about n. A group's
@@ -115,7 +116,23 @@ func (j *judge) delays(n *notice, channel string) []string {
 	return remember(j.delayLists, debt{n, channel}, j.findDelays)
 }
 
+// findDelays includes the delays of the notices whose place n may have taken.
 func (h *history) findDelays(n *notice, channel string) []string {
+	found := h.ownDelays(n, channel)
+	if n.isResend() {
+		return found
+	}
+
+	for _, old := range n.waits[channel].holders {
+		found = append(found, h.ownDelays(old, channel)...)
+	}
+
+	slices.Sort(found)
+
+	return slices.Compact(found)
+}
+
+func (h *history) ownDelays(n *notice, channel string) []string {
 	own := "immediate"
 	if n.stepVia(channel).Digest > 0 {
 		own = "digest"
@@ -176,9 +193,7 @@ func (h *history) findDelays(n *notice, channel string) []string {
 		found = append(found, "digest")
 	}
 
-	slices.Sort(found)
-
-	return slices.Compact(found)
+	return found
 }
 
 // summarizes reports whether what quiet hours hold on a channel goes out as a digest.
@@ -415,7 +430,7 @@ func (j *judge) findDeadline(n *notice, channel string) *rest {
 // firstChance returns the first rest after a time at which nothing may hold n back, or nil.
 func (j *judge) firstChance(n *notice, channel string, ready time.Time) *rest {
 	for r := j.restAfter(ready); r != nil; r = j.restAfter(r.From.Add(1)) {
-		if !j.hushed(n, channel, r.span) && !j.delayed(channel, r.span) {
+		if !j.hushed(n, channel, r.span) && !j.backlogged(channel, r.span) && !j.mayWaitForApp(n, channel, r.span) {
 			return r
 		}
 	}

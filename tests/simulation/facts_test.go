@@ -41,6 +41,12 @@ func learnFacts(h *history, all []*notice) {
 	for _, n := range all {
 		n.learnResends(h)
 	}
+
+	for _, n := range all {
+		for _, channel := range channels {
+			n.learnWait(h, all, channel)
+		}
+	}
 }
 
 // selects reports whether a recall or an edit names n.
@@ -81,10 +87,6 @@ func (n *notice) learnRecall(h *history, e entry) {
 	case e.Do == recall && e.How != "item" && e.selects(n):
 		done := n.reachedBy(h, e)
 		sure := !e.Unsure
-
-		if e.How == "whole" {
-			n.learn("withdrawn", done, sure)
-		}
 
 		if e.User == "" {
 			n.learn("recalled", done, sure)
@@ -263,31 +265,6 @@ func (n *notice) countedIn(i item) verdict {
 	}
 
 	return maybe
-}
-
-func (n *notice) learnCollapse(all []*notice) {
-	if n.Collapse == "" {
-		return
-	}
-
-	for _, o := range all {
-		if o == n || o.user != n.user || o.Collapse != n.Collapse {
-			continue
-		}
-
-		v := min(n.before(o), o.stored, yes-n.was(o.born, "read", "archived"))
-
-		// A key replaces only its previous notification, so one that was read in between stays (docs/editing.md).
-		for _, p := range all {
-			if p != n && p != o && p.user == n.user && p.Collapse == n.Collapse && min(n.before(p), p.before(o), p.stored) != no {
-				v = min(v, max(maybe, yes-n.was(p.born, "read", "archived")))
-			}
-		}
-
-		if v != no {
-			n.learn("replaced", o.born, v == yes)
-		}
-	}
 }
 
 // learnAcks adds what pages did that were open when n was stored. Each acknowledges that it has

@@ -70,9 +70,8 @@ func (j *judge) judgeForecast(n *notice, channel string, o outcome, r *rest) {
 }
 
 func (j *judge) brokenSkip(n *notice, channel string, o outcome, r *rest) string {
-	brief := func(o *notice) bool { return o.TTL != 0 && o.Kind == n.Kind } // a later event may prolong the item again
-	mayExpire := n.mayExpire() || slices.ContainsFunc(n.followers(r.Looked.To), brief)
 	excused := j.excuses(n, channel, span{n.born.From, r.Looked.To}).atLeast(maybe)
+	mayEnd := n.mayExpire() || j.givenUp(n, channel, time.UnixMilli(o.At))
 
 	// A jump of the clock may pass both the end of the pause and the time at which it was due, or quiet hours released it.
 	due := span{j.earliest(n, channel), j.doneBy(later(j.ready(n, channel), time.UnixMilli(o.At)))}
@@ -84,7 +83,7 @@ func (j *judge) brokenSkip(n *notice, channel string, o outcome, r *rest) string
 	switch {
 	case j.shown(n, channel, j.unchanged(n.user, r)) >= 0 && !jumpedOutOfPause && !quoted:
 		return "not skipped"
-	case n.asksFor(channel) && len(excused) == 0 && !mayExpire && !j.mayHaveMetPause(n, channel, j.ready(n, channel).Add(day)):
+	case n.asksFor(channel) && len(excused) == 0 && !mayEnd && !j.mayHaveMetPause(n, channel, j.ready(n, channel).Add(day)):
 		return "no excuse"
 	default:
 		return ""

@@ -15,7 +15,8 @@ func (u *guest) receive() {
 	sorts := [][]func(){
 		{u.exemptions, u.exemptions, u.expiring, u.expiring, u.digests, u.resends, u.rewrites},
 		{u.requiredEmails, u.manyEmails, u.files, u.files, u.files, u.sharedFiles},
-		{u.likes, u.likes, u.timers, u.timers, u.urgentEvent, u.newGroup, u.acknowledgedEvent},
+		{u.likes, u.likes, u.timers, u.timers, u.urgentEvent, u.newGroup, u.acknowledgedEvent, u.deadlines, u.discardedRun},
+		{u.alerts},
 	}
 
 	for _, choices := range sorts {

@@ -166,6 +166,10 @@ func (u *guest) arrive() {
 // messages are already waiting for something else.
 func (u *guest) holdForHours() {
 	holds := []func(start, end time.Duration){u.pauseUntil, u.keepQuiet, u.collectEmail}
+	if u.App {
+		holds = append(holds, u.loseApp)
+	}
+
 	u.Shuffle(len(holds), func(a, b int) { holds[a], holds[b] = holds[b], holds[a] })
 
 	holds[0](pick(u.generator, 0, 0, 0, 0, afterDue), firstEnd)
@@ -201,12 +205,17 @@ func (u *guest) pauseUntil(start, end time.Duration) {
 func (u *guest) clockAt(at time.Duration) string { return fmt.Sprint("@clock ", at, " ", u.zone) }
 
 func (u *guest) keepQuiet(start, end time.Duration) {
-	hours := object{"quietHours": object{"from": u.clockAt(-time.Hour), "to": u.clockAt(end), "timezone": u.zone}}
+	zone := pick[any](u.generator, u.zone, nil) // without one, they follow her contact or her preference
+	hours := object{"quietHours": object{"from": u.clockAt(-time.Hour), "to": u.clockAt(end), "timezone": zone}}
 
 	if u.App && u.chance(30) {
 		u.do(start, step{Do: preferInApp, Body: string(encode(hours))})
 	} else {
 		u.choose(start, "PATCH", hours)
+	}
+
+	if zone == nil && u.chance(25) {
+		u.do(afterward, step{Do: setAddress, Body: pick(u.generator, "UTC", "Asia/Tokyo", "-05:00")})
 	}
 
 	u.waitsUntil(end)
@@ -260,6 +269,12 @@ func (u *guest) pauseForWeeks() {
 	u.choose(firstEnd+justAfter, "PATCH", until(summary+pick(u.generator, day, 3*day)))
 	u.stopAt(secondEnd + justAfter)
 	u.publishTwice(firstEnd + justAfter)
+
+	// The summary must release this one too, although its workspace's first email is younger.
+	younger := u.event()
+	younger.Workspace = pick(u.generator, workspaces...)
+	u.publish(secondEnd+justAfter, younger)
+	u.stopAt(secondEnd + afterward)
 
 	// The gateway would give up on other users' messages after a longer jump of the clock, or after several that all end
 	// in their quiet hours.

@@ -93,6 +93,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 
 	if isCurrent() {
 		g.addBookings(seed)
+		g.addChanges(seed)
 	}
 
 	if hasGuests(seed) {

@@ -3,6 +3,7 @@ package simulation
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -50,7 +51,7 @@ func (n *notice) members(s span) []*notice {
 		}
 
 		unordered := slices.ContainsFunc(found, func(p *notice) bool { return p.before(o) == maybe })
-		mayBeCounted := o.was(s, "withdrawn", "ttl ended") != no
+		mayBeCounted := o.was(s, "ttl ended") != no
 
 		if present == maybe || mayBeCounted || unordered {
 			return nil
@@ -131,6 +132,37 @@ func (j *judge) judgeGroupMessage(index int) {
 				j.blame("left out", o, "was missing from its group's message by %s at %s: %s", m.Channel, clock(m.At), m.Traces)
 			}
 		}
+	}
+}
+
+var groupCount = regexp.MustCompile(`"group":\{"key":"\w+","count":(\d+)`)
+
+// judgeMessageCount checks that a push notification or a text counts at least the new events that nothing has excused.
+// judgeCounts does that for email.
+func (j *judge) judgeMessageCount(index int) {
+	m := j.Messages[index]
+	if len(j.items[index]) != 1 || len(groupCount.FindAllString(m.Whole, -1)) != 1 {
+		return
+	}
+
+	first := j.items[index][0][0]
+	if slices.ContainsFunc(j.causes[line{index, first.id}], (*notice).isResend) {
+		return
+	}
+
+	least := 0
+
+	for _, o := range append([]*notice{first}, first.peers...) {
+		life := span{o.born.From, m.At}
+		joined := (o == first || first.sharesItem(o) == yes) && o.stored == yes && o.born.To.Before(j.onItsWay(m, j.Start).From)
+
+		if joined && !j.delayed(m.Channel, life) && !j.did(kill, life) && j.isNew(o, m.Channel, m.At.Add(-1)) {
+			least++
+		}
+	}
+
+	if count := sumOf(groupCount, m.Whole); count < least {
+		j.blame("miscounted", first, "came by %s at %s with the count %d, not at least %d", m.Channel, clock(m.At), count, least)
 	}
 }
 

@@ -1,6 +1,9 @@
 package simulation
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // learnItems works out which events share an item, and what happened to each item. Each depends on
 // the other: a mark covers the events that have joined, and keeps later ones from joining. So it
@@ -63,44 +66,46 @@ func (n *notice) admits(o *notice) verdict {
 		inItem := min(n.sharesItem(p), p.before(o))
 
 		v = min(v, max(yes-between, n.joinedBy(p)), yes-min(inItem, o.harms(p)))
-		alive = max(alive, min(inItem, yes-p.was(o.born, "recalled")), min(inItem, maybe, p.was(o.born, "withdrawn")))
+		alive = max(alive, min(inItem, yes-p.was(o.born, "recalled")))
 	}
 
 	return min(v, alive)
 }
 
-// harms says whether n, by joining, would shorten the life of an event of another kind, or take its buttons.
+// harms says whether n, by joining, would end an earlier event, or take the buttons of one of another kind.
 func (n *notice) harms(held *notice) verdict {
-	if n.Kind == held.Kind {
-		return no
-	}
+	buttons := min(verdictOf(held.Buttons && n.Kind != held.Kind), yes-held.was(n.born, "answered"))
 
-	buttons := min(verdictOf(held.Buttons), yes-held.was(n.born, "answered"))
-	shortens := []verdict{n.endsBefore(held)}
-
-	// Events in between may have taken its buttons, or changed its life.
+	// Events in between may have taken its buttons.
 	for _, p := range held.followers(n.born.To) {
 		if p != n && p.before(n) != no {
 			buttons = min(buttons, maybe)
-			shortens = append(shortens, n.endsBefore(p))
 		}
 	}
 
 	present := max(maybe, yes-held.was(n.born, "recalled"))
 
-	return min(present, max(buttons, agreed(shortens)))
+	return min(present, max(buttons, n.endsBefore(held)))
 }
 
-// endsBefore says whether n's ttl ends before that of an earlier event.
+// An event still joins a group if it ends a tenth of its ttl before an earlier one, within these limits.
+const (
+	minTTLTolerance = 2 * time.Second
+	maxTTLTolerance = time.Minute
+)
+
+// endsBefore says whether n's ttl ends before that of an earlier event, by more than the tolerance.
 func (n *notice) endsBefore(o *notice) verdict {
-	switch {
-	case n.TTL == 0 || (o.TTL != 0 && n.TTL >= o.TTL):
+	if n.TTL == 0 || (o.TTL != 0 && n.TTL >= o.TTL) {
 		return no
-	case n.expiry().overlaps(o.expiry()):
-		return maybe
-	default:
-		return verdictOf(n.expiry().To.Before(o.expiry().From))
 	}
+
+	tolerated := n.expiry().add(min(max(n.TTL/10, minTTLTolerance), maxTTLTolerance))
+	if tolerated.overlaps(o.expiry()) {
+		return maybe
+	}
+
+	return verdictOf(tolerated.To.Before(o.expiry().From))
 }
 
 // listedTogether says whether a bell has listed n and the later o in one item, or in two.
@@ -144,12 +149,16 @@ func (n *notice) learnExpiry() {
 		}
 	}
 
+	// A later event ends n early only within the tolerance, and need not end it at all.
+	end.From = later(end.From, n.expiry().From.Add(-maxTTLTolerance))
+	end.To = later(end.To, n.expiry().To)
+
 	n.learn("ttl ended", n.expiry(), true)
 	n.learn("item expired", end, true)
 	n.learn("expired", span{earlier(n.expiry().From, end.From), end.To}, true)
 }
 
-// learnWholeRecall applies a broadcast's recall without only=event. It removes the items that show the broadcast.
+// learnWholeRecall applies a broadcast's recall with only=group. It removes the items that have the broadcast.
 func learnWholeRecall(h *history, e entry, all []*notice) {
 	if e.Do != recall || e.How != "whole" {
 		return
@@ -162,14 +171,16 @@ func learnWholeRecall(h *history, e entry, all []*notice) {
 
 		done := n.reachedBy(h, e)
 		before := span{e.From, e.From}.add(-1)
-		shown := max(maybe, n.inBell(before))
+		found := max(maybe, n.inBell(before))
 
-		for _, o := range n.followers(done.To) {
-			shown = min(shown, yes-min(n.joinedBy(o), o.inBell(before)), maybe)
+		if e.Unsure || n.mayBeDropped(done.To) {
+			found = maybe
 		}
 
 		for _, o := range append([]*notice{n}, n.peers...) {
-			v := min(shown, max(verdictOf(o == n), o.joinedBy(n)))
+			stored := fact{span: o.born, sure: true, undone: never}.during(done)
+
+			v := min(found, stored, max(verdictOf(o == n), n.sharesItem(o)))
 			if v != no {
 				o.learn("item recalled", done, v == yes)
 				o.learn("recalled", done, v == yes)

@@ -106,9 +106,15 @@ func (j *judge) judgeHeldEmails() {
 		j.judgeRelease(e)
 
 		for _, o := range held {
-			together := o.user == e.user && j.window(o.notice, "email") == j.window(e.notice, "email") && o.since.To.Before(e.arrived)
-			if together && o.notice != e.notice && j.staysHeld(o, j.doneBy(e.arrived)) {
+			together := o.user == e.user && o.notice != e.notice && o.since.To.Before(e.arrived)
+			if !together || !j.staysHeld(o, j.doneBy(e.arrived)) {
+				continue
+			}
+
+			if j.window(o.notice, "email") == j.window(e.notice, "email") {
 				j.judgeHeldTogether(e, o)
+			} else {
+				j.judgeOtherWorkspace(e, o)
 			}
 		}
 	}
@@ -203,6 +209,28 @@ func (j *judge) judgeHeldTogether(e, o heldEmail) {
 	}
 }
 
+// judgeOtherWorkspace checks that a summary releases all that a pause holds. Since o has another workspace than e, it
+// gets another email.
+func (j *judge) judgeOtherWorkspace(e, o heldEmail) {
+	m := j.Messages[e.index]
+	sending := span{m.At, j.settledAfter(m.At)}
+	waiting := span{earlier(e.since.From, o.since.From), sending.To}
+
+	if e.hasFiles() || m.Continues || !j.pausedThroughout(e.user, waiting) {
+		return
+	}
+
+	// A summary that waits for quiet hours may have been written before o was held.
+	if j.quiet(e.user, span{o.since.From, sending.To}) != no {
+		return
+	}
+
+	mayMeetLimit := j.floodLimited(o.notice, "email") && (o.hasFiles() || o.mustBeComplete())
+	if o.arrived.After(sending.To) && !mayMeetLimit {
+		j.blame("summary's workspaces", o.notice, "was still held after the summary with %s at %s", e.notice, clock(m.At))
+	}
+}
+
 // judgeFullPause checks that a pause never keeps holding half as many notifications as an inbox has.
 func (j *judge) judgeFullPause(held []heldEmail) {
 	if !j.ShortLog {
@@ -214,7 +242,7 @@ func (j *judge) judgeFullPause(held []heldEmail) {
 		counts := map[string]int{}
 
 		for _, e := range held {
-			waits := e.since.To.Add(time.Minute).Before(r.From) && e.arrived.After(r.Looked.To)
+			waits := later(e.since.To, e.born.To).Add(time.Minute).Before(r.From) && e.arrived.After(r.Looked.To)
 			if !waits || len(e.peers) > 0 || j.mayBeContinued(e.notice, r) || !j.staysHeld(e, r.To) {
 				continue
 			}

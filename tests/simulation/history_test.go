@@ -77,7 +77,8 @@ type history struct {
 	People   map[string][]change
 	Rests    []rest
 	Messages []message
-	Script   []string // what was done and received, for a person to read
+	Failures []failure // at the end; nil if the player has not asked
+	Script   []string  // what was done and received, for a person to read
 
 	byAction map[action][]*entry // see entriesOf
 }
@@ -94,7 +95,7 @@ type entry struct {
 	Items     []item    // what a mark or an item's recall was aimed at, as the bell listed it just before
 	Warned    bool
 	Finished  bool // the response to a broadcast's edit or recall says that all copies have followed
-	Refused   bool // a resend got 404
+	Refused   bool // a resend got 404, or a write of preferences got 400
 	Unsure    bool // a first attempt got 503, so the response may not tell what happened
 
 	Listed    map[string][]string // by user: the scheduled IDs with a publish's scheduleKey, just after it
@@ -113,6 +114,8 @@ type change struct {
 	span
 	person
 	Step step
+
+	Refused bool // the write got 400
 }
 
 // A rest is a wait until the gateway had done all that was due, and what everybody saw afterwards.
@@ -243,7 +246,15 @@ func (s step) throttles(channel string) bool {
 }
 
 // delayed reports whether a message may have had to wait in its channel's queue beyond the end of s.
+// A failure of the app counts for all users here, but not for deadlines.
 func (h *history) delayed(channel string, s span) bool {
+	waitsForApp := func(user string) bool { return h.appMayDelay(user, channel, s) }
+
+	return h.backlogged(channel, s) || slices.ContainsFunc(everyone, waitsForApp)
+}
+
+// backlogged is delayed for the troubles that concern a whole channel.
+func (h *history) backlogged(channel string, s span) bool {
 	return h.throttled(channel, s) || h.down(channel, span{s.From.Add(-maxBackoff), s.To})
 }
 
@@ -400,7 +411,8 @@ func (h *history) held(user string, s span, condition func(person) bool) verdict
 func (h *history) quiet(user string, s span) verdict {
 	var verdicts []verdict
 	for _, p := range h.settings(user, s) {
-		verdicts = append(verdicts, max(p.General.QuietHours.during(s), p.App.QuietHours.during(s)))
+		zone := p.digestZone()
+		verdicts = append(verdicts, max(p.General.QuietHours.during(s, zone), p.App.QuietHours.during(s, zone)))
 	}
 
 	return agreed(verdicts)

@@ -105,7 +105,9 @@ func judged(h *history) *judge {
 		j.judgeWorkspace(i)
 		j.judgeSender(i)
 		j.judgeGroupMessage(i)
+		j.judgeMessageCount(i)
 		j.judgePauseSentence(i)
+		j.judgeAppFailure(i)
 	}
 
 	j.eachDebt(j.judgeDebt)
@@ -114,6 +116,7 @@ func judged(h *history) *judge {
 	j.judgeHeldEmails()
 	j.judgeSharedDigests()
 	j.judgeFileOrder()
+	j.judgeThreads()
 
 	for _, channel := range channels {
 		if h.summarizes(channel) {
@@ -166,6 +169,7 @@ func (j *judge) judgeDebt(n *notice, channel string) {
 	j.debts++
 	j.judgeLastChance(n, channel)
 	j.judgeEarlyWeekly(n, channel)
+	j.judgePruned(n, channel)
 
 	r := j.deadline(n, channel)
 	if r == nil {
@@ -206,6 +210,8 @@ func (j *judge) judgeDebt(n *notice, channel string) {
 
 // doubt returns why n may not have been owed throughout s, or "".
 func (j *judge) doubt(n *notice, channel string, s span) string {
+	s.From = earlier(s.To, later(s.From, n.born.From)) // a replacement may be due before it is stored
+
 	var excused []string
 	for _, check := range j.checks(n, channel, s) {
 		excused = append(excused, j.excuses(n, channel, check).atLeast(maybe)...)
@@ -251,7 +257,7 @@ func (j *judge) leaveOpen(n *notice, channel string, end time.Time, why string) 
 		return
 	}
 
-	from := j.earliest(n, channel)
+	from := later(j.earliest(n, channel), n.born.From)
 
 	for _, r := range j.Rests {
 		if r.To.Before(from) || r.To.After(end) {
@@ -264,7 +270,9 @@ func (j *judge) leaveOpen(n *notice, channel string, end time.Time, why string) 
 		held := j.quiet(n.user, s) == yes && !j.passesQuietHours(n, channel, s.To)
 		paused := j.paused(n.user, s) == yes && !j.passesPause(n, channel, s.To)
 
-		if !held && !paused && !j.blocked(channel, s) && len(j.excuses(n, channel, s).atLeast(yes)) == 0 {
+		waitsForApp := channel != "webhook" && j.appFails(n.user, s) == yes && n.urgent() == no
+
+		if !held && !paused && !waitsForApp && !j.blocked(channel, s) && len(j.excuses(n, channel, s).atLeast(yes)) == 0 {
 			j.open = append(j.open, why)
 			return
 		}

@@ -207,7 +207,7 @@ func shortLives() map[string][]step {
 		},
 		"push without a browser":                   {comment(single, push)},
 		"recall of a whole item":                   {comment(), comment(), on(recall, "item", 2)},
-		"expiry of a whole item":                   {comment(), comment(brief)},
+		"brief event of the same kind":             {comment(), comment(brief)},
 		"event joins after a recall and a message": {comment(), comment(), comment(), on(recall, "id", 3), untilDue, comment()},
 		"group is read while its webhook is retried": {
 			{Do: outage, Channel: "webhook"}, comment(webhook), comment(webhook), untilDue, comment(webhook), untilDue, on(mark, "read", 5),

@@ -176,7 +176,8 @@ func (h *history) mayReachLimit(n *notice, channel string) bool {
 	}
 
 	// An attempt that fails counts too, but is not among the messages.
-	life := span{n.born.From.Add(-floodPeriod), never}
+	began := n.waitBegan(channel).From
+	life := span{began.Add(-floodPeriod), never}
 	rejected := h.held(n.user, life, func(p person) bool { return p.Rejected }) != no || h.hasBlockedFile(n.user)
 
 	if rejected || h.down(channel, life) || h.did(kill, life) {
@@ -202,7 +203,7 @@ func (h *history) mayReachLimit(n *notice, channel string) bool {
 
 	for i := 0; i+floodCount <= len(others); i++ {
 		periodEnds := others[i].Add(floodPeriod + lateSlack)
-		if periodEnds.After(others[i+floodCount-1]) && periodEnds.After(n.born.From) {
+		if periodEnds.After(others[i+floodCount-1]) && periodEnds.After(began) {
 			return true
 		}
 	}

@@ -31,6 +31,8 @@ type notice struct {
 
 	floods map[string]bool // by channel; see mayFlood
 
+	waits map[string]replacedWait // by channel; only with a collapse key
+
 	facts []fact
 	edits []revision
 
@@ -226,6 +228,7 @@ func newNotice(h *history, e entry, user string) *notice {
 		serial:    h.idOf(e.ID, user),
 		joins:     map[*notice]verdict{},
 		floods:    map[string]bool{},
+		waits:     map[string]replacedWait{},
 	}
 
 	switch {

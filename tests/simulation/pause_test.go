@@ -137,7 +137,7 @@ func (h *history) mayWaitForPause(n *notice, channel string, s span) bool {
 	}
 
 	s.From = s.From.Add(-quietEnd)
-	settings := h.settings(n.user, span{n.born.From, s.To})
+	settings := h.settings(n.user, span{n.waitBegan(channel).From, s.To})
 
 	for _, p := range settings {
 		for _, since := range settings { // a window keeps its date and hour in a new zone
@@ -159,11 +159,6 @@ func (h *history) mayWaitForPause(n *notice, channel string, s span) bool {
 func (j *judge) passesPause(n *notice, channel string, t time.Time) bool {
 	exempt := func(o *notice) bool { return !j.obeysPause(o, channel) }
 	if exempt(n) || slices.ContainsFunc(n.peers, exempt) {
-		return true
-	}
-
-	// Quiet hours collect pushes and texts in a digest, which an urgent one sends whole (docs/digests.md).
-	if j.summarizes(channel) && j.quiet(n.user, span{t, t}) != no && j.passesQuietHours(n, channel, t) {
 		return true
 	}
 

@@ -115,6 +115,7 @@ type person struct {
 	General    preferences
 	Workspaces map[string]preferences
 	App        preferences
+	AppFails   bool            // the app does not return her preferences, so App is empty
 	Mutes      map[string]bool // by thingOf
 
 	// Unsubscribes are those that no later step was meant to end.
@@ -262,13 +263,18 @@ func (p person) receivers(user, channel string) []string {
 	return devices
 }
 
-func (q quietHours) during(s span) verdict {
+// during says whether s lies in the quiet hours. Without a zone of their own, they use the user's.
+func (q quietHours) during(s span, zone *time.Location) verdict {
 	if q.From == "" {
 		return no
 	}
 
-	begins := nextTime(q.From, zones[q.Timezone], s.From.Add(-earlySlack))
-	ends := nextTime(q.To, zones[q.Timezone], s.From.Add(-earlySlack))
+	if q.Timezone != "" {
+		zone = zones[q.Timezone]
+	}
+
+	begins := nextTime(q.From, zone, s.From.Add(-earlySlack))
+	ends := nextTime(q.To, zone, s.From.Add(-earlySlack))
 
 	if earlier(begins, ends).Before(s.To.Add(earlySlack)) {
 		return maybe

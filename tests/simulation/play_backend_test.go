@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"herald/internal/testing/await"
+	"herald/internal/testing/gatewaytest"
 	"herald/tests/model/site"
 )
 
@@ -210,8 +211,9 @@ func (p *player) pathOf(e *entry) string {
 
 	receipt := target.Receipts[e.User]
 
+	// A recall by ID means the same with and without only=event.
 	only := ""
-	if e.Do == recall && e.How == "id" && target.Event.Group != "" {
+	if e.Do == recall && e.How == "id" && target.Event.Group != "" && e.ID%2 == 0 {
 		only = "?only=event"
 	}
 
@@ -282,6 +284,16 @@ func (p *player) followItem(e *entry) bool {
 	return false
 }
 
+// wholeGroup returns the query of a recall that removes a group's whole item. Releases before 0.14.0 reject only=group,
+// and do that by default.
+func wholeGroup() string {
+	if *releaseFlag != "" && (gatewaytest.Release{Version: *releaseFlag}).Before("0.14.0") {
+		return ""
+	}
+
+	return "?only=group"
+}
+
 func (p *player) recall(e *entry) bool {
 	path := ""
 
@@ -289,11 +301,11 @@ func (p *player) recall(e *entry) bool {
 	case e.How == "id":
 		path = p.pathOf(e)
 	case e.How == "whole" && p.publishOf(e.Target).Broadcast != "":
-		path = p.pathOf(e)
+		path = p.pathOf(e) + wholeGroup()
 	case e.How == "workspace":
 		path = "/users/" + e.User + "/inbox" + query("workspace", e.Workspace)
 	case e.How == "item" && p.aim(e):
-		path = fmt.Sprintf("/users/%s/notifications/%d", e.User, e.Items[0].ID)
+		path = fmt.Sprintf("/users/%s/notifications/%d", e.User, e.Items[0].ID) + wholeGroup()
 	case e.About != "" && e.User != "":
 		path = "/users/" + e.User + "/notifications" + e.thingQuery()
 	case e.About != "":
@@ -319,12 +331,10 @@ func (p *player) revise(e *entry, method, path, body string) bool {
 	}
 
 	var result struct {
-		Warnings []string
 		State    string
 		Changing any
 	}
 	p.decode(response, &result)
-	e.Warned = slices.ContainsFunc(result.Warnings, func(text string) bool { return !strings.Contains(text, "email") })
 	e.Finished = (result.State == "done" || result.State == "recalled") && result.Changing == nil
 
 	return true

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"maps"
@@ -52,7 +53,7 @@ func (p *player) record(e *entry, s span, next person) {
 	next.HasUnsubscribed = next.HasUnsubscribed || next.OffInPanel || len(next.Unsubscribes) > 0
 
 	p.people[e.User] = next
-	p.People[e.User] = append(p.People[e.User], change{s, next, e.step})
+	p.People[e.User] = append(p.People[e.User], change{s, next, e.step, e.Refused})
 }
 
 // readPreferences takes the stored documents as they are. judgeChoices checks them.
@@ -73,21 +74,7 @@ func (p *player) readPreferences(user string, into *person) {
 func (p *player) changeChoices(e *entry, next *person) bool {
 	switch e.Do {
 	case prefer:
-		path := "/preferences"
-		if e.Workspace != "" {
-			path += "/workspaces/" + e.Workspace
-		}
-
-		p.forUser(e, e.How, path, e.Body)
-
-		if strings.Contains(e.Body, `"email":true`) {
-			next.Unsubscribes = nil
-			next.OffInPanel = false
-		}
-
-		if !e.Backend && e.Workspace == "" && strings.Contains(e.Body, `"*":{"email":false}`) {
-			next.OffInPanel = true
-		}
+		p.prefer(e, next)
 
 	case resubscribe:
 		next.OffInPanel = false
@@ -109,7 +96,8 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 		}
 
 		next.App = preferencesIn(e.Body)
-		p.say("the app now has for %s: %s", e.User, e.Body)
+		next.AppFails = e.How == "fail"
+		p.say("the app now has for %s: %s", e.User, cmp.Or(e.Body, "an error"))
 		p.app.bodies.Store(e.User, e.Body)
 		p.backend("DELETE", "/users/"+e.User+"/preferences/cache", "")
 
@@ -140,11 +128,36 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 	case erase:
 		p.take(step{Do: closePages, User: e.User})
 		p.backend("DELETE", "/users/"+e.User, "")
-		*next = person{App: next.App}
+		*next = person{App: next.App, AppFails: next.AppFails}
 		delete(p.mailbox, e.User)
 	}
 
 	return true
+}
+
+// prefer writes her preferences. Only quiet hours without a zone may be rejected.
+func (p *player) prefer(e *entry, next *person) {
+	path := "/preferences"
+	if e.Workspace != "" {
+		path += "/workspaces/" + e.Workspace
+	}
+
+	p.mayReject = lacksZone(e.Body)
+	e.Refused = p.forUser(e, e.How, path, e.Body).Status == http.StatusBadRequest
+	p.mayReject = false
+
+	if e.Refused {
+		return
+	}
+
+	if strings.Contains(e.Body, `"email":true`) && (e.How == "PATCH" || !e.Backend) {
+		next.Unsubscribes = nil
+		next.OffInPanel = false
+	}
+
+	if !e.Backend && e.Workspace == "" && strings.Contains(e.Body, `"*":{"email":false}`) {
+		next.OffInPanel = true
+	}
 }
 
 func (p *player) changeAddress(e *entry, next *person) bool {
@@ -365,9 +378,11 @@ func (p *player) post(link string, form url.Values) ([]byte, bool) {
 var relativeHour = regexp.MustCompile(`now([+-]\d+h)`)
 
 // withHours turns a time such as "now+2h" into the full hour on the clock of the body's quiet hours.
-func withHours(body string, now time.Time) string {
+func withHours(body string, user person, now time.Time) string {
 	return relativeHour.ReplaceAllStringFunc(body, func(relative string) string {
 		offset, _ := time.ParseDuration(strings.TrimPrefix(relative, "now"))
-		return now.In(zones[preferencesIn(body).QuietHours.Timezone]).Add(offset).Format("15:00")
+		zone := cmp.Or(preferencesIn(body).QuietHours.Timezone, user.Zone, user.General.Timezone)
+
+		return now.In(zones[zone]).Add(offset).Format("15:00")
 	})
 }

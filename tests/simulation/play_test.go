@@ -31,6 +31,7 @@ type player struct {
 	received  int                 // how many of the site's messages were collected
 	ending    bool                // the next rest is the last
 	unsure    bool                // the current step got a 503
+	mayReject bool                // the current request may get 400
 }
 
 // play runs a life on a new site, and then lets time pass until nothing is pending.
@@ -111,7 +112,7 @@ func (p *player) register(names []string) {
 func (p *player) take(s step) {
 	e := entry{step: s}
 	e.From = p.site.Now()
-	e.Body = withPauseEnd(withHours(withOrigin(s.Body, p.origin), e.From), e.From)
+	e.Body = withPauseEnd(withHours(withOrigin(s.Body, p.origin), p.people[s.User], e.From), e.From)
 	p.unsure = false
 
 	if p.perform(&e) {
@@ -234,6 +235,10 @@ func (p *player) finish() {
 	p.jump(day + time.Hour)
 	p.ending = true
 	p.rest()
+
+	if isCurrent() {
+		p.Failures = p.failures()
+	}
 }
 
 // rest lets the gateway do all that is due, and looks at the bells and timelines.
@@ -380,7 +385,8 @@ func (p *player) request(send func() site.Response) site.Response {
 		response = send()
 	}
 
-	if response.Status >= 300 && response.Status != http.StatusNotFound {
+	rejected := p.mayReject && response.Status == http.StatusBadRequest
+	if response.Status >= 300 && response.Status != http.StatusNotFound && !rejected {
 		p.t.Fatalf("the last request got %d %s:\n%s", response.Status, response.Body, strings.Join(p.Script, "\n"))
 	}
 

@@ -83,7 +83,7 @@ func (n *notice) resendsOn(channel string, s span) []*notice {
 	return found
 }
 
-// judgeResponses checks that the newest event of a kind can be resent, and that a recall warns if it takes other events.
+// judgeResponses checks that the newest event of a kind can be resent.
 func (j *judge) judgeResponses() {
 	for _, e := range j.Entries {
 		for _, n := range j.notices {
@@ -91,17 +91,11 @@ func (j *judge) judgeResponses() {
 				continue
 			}
 
-			before := span{e.From, e.From}.add(-1)
 			sameKind := func(o *notice) bool { return o.Kind == n.Kind }
-			taken := func(o *notice) bool { return min(o.joinedBy(n), o.inBell(before), n.inBell(before)) == yes }
 
 			newest := !slices.ContainsFunc(n.followers(e.To), sameKind) && !n.buried(e.To)
 			if e.Refused && e.User == n.user && newest && n.inBell(e.span) == yes {
 				j.blame("resend refused", n, "got 404 at %s", clock(e.To))
-			}
-
-			if e.How == "whole" && !e.Warned && len(n.followers(e.To)) == 0 && slices.ContainsFunc(n.peers, taken) {
-				j.blame("no warning", n, "was recalled with its whole group at %s", clock(e.To))
 			}
 		}
 	}

@@ -57,8 +57,8 @@ const (
 	resend        action = "resend"
 	openPage      action = "open page"
 	closePages    action = "close pages"
-	prefer        action = "prefer" // How: PUT, PATCH
-	preferInApp   action = "prefer in the app"
+	prefer        action = "prefer"            // How: PUT, PATCH
+	preferInApp   action = "prefer in the app" // How: fail
 	mute          action = "mute"
 	unmute        action = "unmute"
 	unsubscribe   action = "unsubscribe" // How: all, click, kind, workspace, about, daily

@@ -306,7 +306,7 @@ func (j *judge) mayBePending(n *notice, channel, reason string, r *rest) bool {
 		return false
 	}
 
-	life := span{n.born.From, r.Looked.To}
+	life := span{n.waitBegan(channel).From, r.Looked.To}
 
 	switch reason {
 	case "digest":
@@ -316,7 +316,7 @@ func (j *judge) mayBePending(n *notice, channel, reason string, r *rest) bool {
 	case "user_paused":
 		return j.mayHaveMetPause(n, channel, later(life.To, j.ready(n, channel)).Add(day)) || j.changedAfter(n.user, r)
 	case "retrying", "paused":
-		return j.down(channel, span{j.Start, life.To}) || j.throttled(channel, life)
+		return j.down(channel, span{j.Start, life.To}) || j.throttled(channel, life) || j.appMayDelay(n.user, channel, life)
 	default:
 		return true
 	}

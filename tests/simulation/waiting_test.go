@@ -42,11 +42,12 @@ func (j *judge) mayBeSummarized(n *notice, channel string, t time.Time) bool {
 
 	// A notification that is no longer needed may still take up a place, but its age does not count.
 	isOld := func(o *notice) bool {
-		if t.Sub(o.born.From) < j.summaryEvery()-time.Minute || !j.obeysPause(o, channel) {
+		began := o.waitBegan(channel).From
+		if t.Sub(began) < j.summaryEvery()-time.Minute || !j.obeysPause(o, channel) {
 			return false
 		}
 
-		aged := span{earlier(o.born.From.Add(j.summaryEvery()-time.Minute), t.Add(-time.Hour)), t}
+		aged := span{earlier(began.Add(j.summaryEvery()-time.Minute), t.Add(-time.Hour)), t}
 
 		return len(j.excuses(o, channel, aged).atLeast(yes)) == 0
 	}

@@ -82,7 +82,7 @@ func TestJudgeOfWrittenHolds(t *testing.T) {
 			s.publish(2, grouped, func(e *event) { e.Fallback.After = time.Hour })
 		}, due, []string{first + second}, []string{first}, "left out"},
 		{"an urgent event takes its group past quiet hours", func(s *story) {
-			s.patch(`{"quietHours":{"from":"11:00","to":"15:00"}}`)
+			s.patch(`{"quietHours":{"from":"11:00","to":"15:00","timezone":"UTC"}}`)
 			s.publish(1, grouped)
 			s.publish(2, grouped, func(e *event) {
 				e.Urgency = "high"

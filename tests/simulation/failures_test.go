@@ -1,0 +1,57 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+)
+
+// A failure is an entry of GET /failures.
+type failure struct {
+	UserID       string
+	Notification int64
+	Channel      string
+}
+
+func (p *player) failures() []failure {
+	all := []failure{}
+
+	for before := ""; ; {
+		var page struct {
+			Failures []failure
+			Next     string
+		}
+		p.get("/failures"+query("limit", "100", "before", before), &page)
+
+		all = append(all, page.Failures...)
+		before = page.Next
+
+		if before == "" {
+			return all
+		}
+	}
+}
+
+// judgePruned checks that a message is listed as failed if the retention has removed its notification after it was
+// due (docs/reference/queues.md). The list keeps a failure only for the retention period.
+func (j *judge) judgePruned(n *notice, channel string) {
+	if j.Failures == nil || j.Retention != shortRetention || n.serial == 0 || n.TTL != 0 || n.Group != "" || n.isResend() {
+		return
+	}
+
+	pruned := n.born.To.Add(7 * day)
+	end := j.Rests[len(j.Rests)-1].To
+
+	listed := end.After(pruned.Add(day)) && end.Before(pruned.Add(6*day))
+	due := j.doneBy(n.due(channel).To).Before(pruned.Add(-time.Hour))
+
+	if !listed || !due || n.stored != yes || j.arrival(n, channel, "").Before(never) {
+		return
+	}
+
+	excused := j.excuses(n, channel, span{n.born.From, end})
+	delete(excused, "expired")
+
+	if len(excused.atLeast(maybe)) == 0 && !slices.Contains(j.Failures, failure{n.user, n.serial, channel}) {
+		j.blame("failure not listed", n, "never came by %s, and is not among the failures at %s", channel, clock(end))
+	}
+}
