@@ -136,7 +136,8 @@ func (s *Store) join(ctx context.Context, w Window, m Member, group Group, lane 
 	return s.joinFrom(ctx, w, 0, opener, m, group, lane, events)
 }
 
-// Add makes a notification a member of a window that may be sealed, unless it has joined a window before.
+// Add makes a notification a member of a window that may be sealed, unless it has joined a window before. A series'
+// notification is added in any case, because its own entry may have opened the next window meanwhile.
 func (s *Store) Add(ctx context.Context, w Window, m Member) error {
 	_, err := s.join(ctx, w, m, Group{}, Lane{})
 

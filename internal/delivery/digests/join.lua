@@ -1,5 +1,6 @@
 -- Adds a notification to the open window of a channel's lane, or opens one. One that has joined before stays where it is.
 -- Another fallback of its group can still bring an open window forward, and make the group's code stronger.
+-- A replacement that waits in a later window also joins the window `only`, whose digest has taken it along.
 --
 -- With events it is they that join, and the group notes that (inbox/owed.lua). Its item may then be in several windows.
 --
@@ -69,7 +70,7 @@ for _, member in ipairs(call('ZRANGEBYSCORE', members, id, id)) do
     joined = window == call('HGET', windows, open) and member or joined
   elseif its == channel and window == leaves then
     joined = member
-  elseif its == channel then
+  elseif its == channel and (only == '' or only == window or not seriesIn(code)) then
     local closes = call('HGET', windows, channel .. ' ' .. window)
     if not closes or group == '' or call('HGET', windows, open) ~= window or now > closes + STALE_AFTER then
       return timerOf(window, closes)
