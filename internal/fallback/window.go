@@ -52,7 +52,7 @@ func (f *Fallback) joinWindows(ctx context.Context, t *task, verdicts []*sendpol
 
 		member, group := memberOf(v, t.item)
 		timer, err := f.windows.JoinEvents(ctx, v.UserID, v.Channel.Name, member, group, v.Lane, sendpolicy.EventIDs(v.Due))
-		failed = errors.Join(failed, err, f.addTimer(ctx, timer))
+		failed = errors.Join(failed, err, f.addTimer(ctx, timer), f.renewTimer(ctx, v, timer, nowOf(t.claimed)))
 
 		if v.Flooded && err == nil {
 			f.noteFlooded(v)
@@ -63,6 +63,19 @@ func (f *Fallback) joinWindows(ctx context.Context, t *task, verdicts []*sendpol
 	}
 
 	return failed
+}
+
+// renewTimer adds an overdue window's timer again soon after an urgent notification has joined. That timer may be running
+// right now, and be about to postpone the window for quiet hours without having seen the notification.
+func (f *Fallback) renewTimer(ctx context.Context, v *sendpolicy.Verdict, t digests.Timer, now time.Time) error {
+	isOverdue := t.Closes != 0 && t.Closes <= now.UnixMilli()
+	if v.Urgency != notify.UrgencyHigh || !isOverdue || v.Lane.Resource == digests.InOrder.Resource {
+		return nil
+	}
+
+	t.Closes = now.Add(retryPause).UnixMilli() // a timer with another time only adds the right one; see closeWindow
+
+	return f.addTimer(ctx, t)
 }
 
 // memberOf returns how the item of a verdict joins a window.
