@@ -167,7 +167,13 @@ func TestIntegrationThePrintedRepairBringsBackAllChoices(t *testing.T) {
 		t.Errorf("a new user has the inbox %s", inbox)
 	}
 
+	// Neither does a repair that comes too late.
 	c.call("POST", "/sending/resume", "")
+	shell(t, nil, repair)
+	if inbox := c.call("GET", "/users/newcomer/inbox", ""); !strings.Contains(inbox, "Welcome") {
+		t.Errorf("after sending has resumed, a new user has the inbox %s", inbox)
+	}
+
 	command(t, env, 0, "Backed up", "backup", file)
 	command(t, env, 1, "has moved on", "import", "--repair", step(t, repair, `(\S+export\.jsonl)`))
 }
@@ -210,6 +216,76 @@ func TestIntegrationRepairAfterRestoringYourOwnRedis(t *testing.T) {
 	check(t, restored.Client().Get(t.Context(), "shop:session:of-another-program").Err())
 
 	command(t, env, 0, "Imported", "import", export) // an ordinary import takes the file too
+}
+
+func TestIntegrationRepairOnACluster(t *testing.T) {
+	t.Parallel()
+
+	c, more := newChoosers(t)
+	cluster := redistest.StartCluster(t, 3, false)
+	env := gatewaytest.Settings(cluster.URL(), append(more, "HERALD_ROUTING=user")...)
+	export := filepath.Join(t.TempDir(), "export.jsonl")
+
+	c.g = gatewaytest.Start(t, env...)
+	c.beforeTheBackup()
+	for i := range 60 {
+		c.g.Publish(fmt.Sprint("user", i), `{}`)
+	}
+
+	restore := snapshotKeys(t, cluster)
+	c.afterTheBackup()
+	want := c.choices()
+	c.g.Stop()
+	command(t, env, 0, "Exported", "export", "--repair", export)
+
+	// The users of a shard that has lost its data were not erased.
+	check(t, cluster.Owner("{user0}").Client().FlushAll(t.Context()).Err())
+	command(t, env, 0, "Exported", "export", "--repair", export+".partial")
+	restore()
+	command(t, env, 1, "would erase most users", "import", "--repair", export+".partial")
+
+	command(t, env, 0, "2 erasures", "import", "--repair", export)
+	c.g = gatewaytest.Start(t, env...)
+	c.expectRepaired(want)
+}
+
+// snapshotKeys returns a function that takes each primary's keys back to what they are now, without their lifetimes.
+func snapshotKeys(t *testing.T, cluster *redistest.Cluster) (restore func()) {
+	ctx, client := t.Context(), cluster.Client()
+
+	dumps := map[string]string{}
+	for _, primary := range cluster.Primaries {
+		for _, key := range primary.Client().Keys(ctx, "*").Val() {
+			if dump := client.Dump(ctx, key).Val(); dump != "" {
+				dumps[key] = dump
+			}
+		}
+	}
+
+	return func() {
+		for _, primary := range cluster.Primaries {
+			check(t, primary.Client().FlushAll(ctx).Err())
+		}
+
+		for key, dump := range dumps {
+			check(t, client.Restore(ctx, key, 0, dump).Err())
+		}
+	}
+}
+
+func TestARestorePausesEvenWithoutNotificationsOrPreferences(t *testing.T) {
+	env := settings(t, t.TempDir(), "redis-server")
+	file := filepath.Join(t.TempDir(), "herald.rdb")
+
+	g := gatewaytest.Start(t, env...)
+	backend(t, g, "POST", "/users/ana/logout", "")
+	command(t, env, 0, "Backed up", "backup", file)
+	g.Stop()
+	command(t, env, 0, "Sending is paused", "restore", file)
+
+	if sending := backend(t, gatewaytest.Start(t, env...), "GET", "/sending", ""); !strings.Contains(sending, `"paused":true`) {
+		t.Errorf("sending is not paused: %s", sending)
+	}
 }
 
 func TestOnlyDataThatDescendsFromTheBackupGetsTheRemovingRepair(t *testing.T) {

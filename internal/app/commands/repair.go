@@ -15,7 +15,7 @@ func (b *Backup) ForRepair() { b.data.ForRepair = true }
 // Repair brings users' choices in restored data up to date from an export of the replaced data, and returns a summary
 // for people. Without --data it also pauses sending, because no `gateway restore` has run that could have.
 func (b *Backup) Repair(ctx context.Context, r io.Reader, dryRun bool) (string, error) {
-	repair, err := b.data.PlanRepair(ctx, r)
+	repair, err := b.data.PlanRepair(ctx, r, b.cfg.Data != "")
 	if err != nil {
 		return "", fmt.Errorf("%w; nothing was changed", err)
 	}

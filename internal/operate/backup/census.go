@@ -191,7 +191,8 @@ func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace,
 		return "", fmt.Errorf("mark the backup's nodes as stopped: %w", err)
 	}
 
-	for other := range c.Keyspaces { // the gateway may have another key prefix than this command
+	// The gateway may have another key prefix than this command.
+	for _, other := range append(slices.Collect(maps.Keys(c.Keyspaces)), keys) {
 		if !pause || other.DB != keys.DB {
 			continue
 		}
@@ -201,6 +202,11 @@ func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace,
 	}
 
 	newest, err := newestMark(ctx, client, keys)
+	if newest == noMark {
+		return "", err
+	}
 
-	return newest.Member.(string), err
+	newest.Score = max(newest.Score, float64(time.Now().UnixMilli()))
+
+	return newest.Member.(string), redisx.Insist(ctx, client, client.ZAdd(ctx, marksFamily.Key(keys), newest))
 }

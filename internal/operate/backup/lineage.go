@@ -13,12 +13,15 @@ import (
 
 // Each backup adds a random mark to the data just before it takes the snapshot. Data that has a backup's newest mark
 // descends from that backup. Data that was emptied since, or restored from an older backup, lacks the mark.
+// A restore sets the score of the newest mark to the time, in Unix ms, so that a repair knows which users are new.
 var marksFamily = keyschema.Declare(keyschema.Family{
 	Name: "herald:backups1", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Housekeeping: true,
 	Doc: "with `--data`, a random mark for each of the last 2,000 backups, in order",
 })
 
 const maxMarks = 2000
+
+var noMark = redis.Z{Member: ""}
 
 // Mark adds a mark to each deployment's data on a server, also if it is full.
 func (c *Census) Mark(ctx context.Context, socket string) (err error) {
@@ -36,11 +39,11 @@ func (c *Census) Mark(ctx context.Context, socket string) (err error) {
 	return err
 }
 
-// newestMark returns the member "" if there is no mark.
+// newestMark returns noMark if there is none.
 func newestMark(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) (redis.Z, error) {
 	marks, err := rdb.ZRangeWithScores(ctx, marksFamily.Key(keys), -1, -1).Result()
 	if len(marks) == 0 {
-		return redis.Z{Member: ""}, err
+		return noMark, err
 	}
 
 	return marks[0], nil

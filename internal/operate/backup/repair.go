@@ -28,12 +28,15 @@ type Repair struct {
 	paused bool            // by a restore
 }
 
-var errUnrelated = errors.New("it would erase most users, so the file is probably not from the data that the restore has replaced: " +
-	"import it without --repair, which removes nothing")
+var errUnrelated = errors.New("it would erase most users, or most of a shard's, so the file is probably incomplete, or not from the data " +
+	"that the restore has replaced: import it without --repair, which removes nothing")
+
+// minShardUsers is how many users a Cluster's shard needs before the erasure of most of them looks like a loss of data.
+const minShardUsers = 5
 
 // PlanRepair checks a file that Export has written with ForRepair, and compares it with the data. It writes nothing.
-// The caller must call Close.
-func (b *Backup) PlanRepair(ctx context.Context, r io.Reader) (*Repair, error) {
+// Only a data directory hasMarks that are up to date. The caller must call Close.
+func (b *Backup) PlanRepair(ctx context.Context, r io.Reader, hasMarks bool) (*Repair, error) {
 	file, ok := newReplay(r)
 	if !ok {
 		return nil, errors.New("a repair reads its input twice: name a file instead of a pipe")
@@ -41,7 +44,7 @@ func (b *Backup) PlanRepair(ctx context.Context, r io.Reader) (*Repair, error) {
 
 	repair := &Repair{b: b, file: file, keys: map[string]bool{}}
 
-	err := repair.plan(ctx)
+	err := repair.plan(ctx, hasMarks)
 	if err != nil {
 		repair.Close()
 		return nil, err
@@ -53,7 +56,7 @@ func (b *Backup) PlanRepair(ctx context.Context, r io.Reader) (*Repair, error) {
 // Close releases the copy of a pipe.
 func (r *Repair) Close() { r.file.close() }
 
-func (r *Repair) plan(ctx context.Context) error {
+func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 	b := r.b
 
 	sending, err := sendcontrol.New(b.rdb, b.o.Keys, b.o.Budget, nil).Refresh(ctx)
@@ -63,9 +66,12 @@ func (r *Repair) plan(ctx context.Context) error {
 
 	r.paused = sending.Restored()
 
-	mark, err := newestMark(ctx, b.rdb, b.o.Keys)
-	if err != nil {
-		return redisx.Unavailable("read the marks of backups", err)
+	mark := noMark
+	if hasMarks {
+		mark, err = newestMark(ctx, b.rdb, b.o.Keys)
+		if err != nil {
+			return redisx.Unavailable("read the marks of backups", err)
+		}
 	}
 
 	historyFrom, descends, err := r.readFile(mark.Member.(string))
@@ -73,11 +79,17 @@ func (r *Repair) plan(ctx context.Context) error {
 		return err
 	}
 
-	if !descends && mark.Member != "" && !r.paused {
+	if !descends && mark != noMark && !r.paused {
 		return errors.New("this data has moved on since the file was written, so a repair would undo newer choices: import the file without --repair")
 	}
 
+	restoredAt := sending.RestoredAt
+	if descends {
+		restoredAt = max(restoredAt, int64(mark.Score))
+	}
+
 	users := map[string]bool{}
+	kept, erased := map[string]int{}, map[string]int{} // by shard
 	err = janitor.Scan(ctx, b.rdb, b.o.Keys.Key("*"), janitor.Options{Budget: b.o.Budget, Pause: time.Microsecond}, func(keys []string) error {
 		found, err := b.newUsers(ctx, keys, users)
 		if err != nil {
@@ -86,10 +98,14 @@ func (r *Repair) plan(ctx context.Context) error {
 
 		for _, u := range found {
 			from, exists := historyFrom[u.userID]
-			isNew := r.paused && u.oldest > sending.RestoredAt
+			isNew := restoredAt != 0 && u.oldest > restoredAt
 			cameBack := u.oldest != 0 && u.oldest < from
+			shard := redisx.Shard(ctx, b.rdb, recipients.PreferencesFamily.Of(b.o.Keys, u.userID))
 
-			if !isNew && (!exists || cameBack) {
+			if isNew || (exists && !cameBack) {
+				kept[shard]++
+			} else {
+				erased[shard]++
 				r.Erased = append(r.Erased, u.userID)
 			}
 		}
@@ -102,11 +118,21 @@ func (r *Repair) plan(ctx context.Context) error {
 
 		return err
 	})
-	if err == nil && !descends && 2*len(r.Erased) > len(users) {
+	if err != nil || descends {
+		return err
+	}
+
+	if 2*len(r.Erased) > len(users) {
 		return errUnrelated
 	}
 
-	return err
+	for shard, n := range erased {
+		if n > kept[shard] && n+kept[shard] >= minShardUsers {
+			return errUnrelated
+		}
+	}
+
+	return nil
 }
 
 // readFile returns each user's HistoryFrom, and whether the file has the mark of a backup.
