@@ -128,7 +128,7 @@ func TestANewDeploymentsRetentionDependsOnRedis(t *testing.T) {
 
 			// Neither another program's keys nor another deployment's make this one old.
 			server := redistest.StartAlone(t, c.redis...)
-			runOnRedis(t, server, "MSET", "sess:abc", "{}", "staging:user:{ana}:prefs", "{}")
+			runOnRedis(t, server, "MSET", "sess:abc", "{}", "session:abc", "{}", "staging:user:{ana}:prefs", "{}")
 
 			for range 2 {
 				g := apptest.Start(t, "REDIS_URL="+server.URL())

@@ -181,11 +181,12 @@ func (s Store) scanLogs(ctx context.Context, visit func(logInfo)) (isEmpty bool,
 }
 
 // isData reports whether a key holds this deployment's data. The keys of other programs and deployments do not, and
-// neither do those that a node writes without being asked to store anything.
+// neither do those that a node writes without being asked to store anything. A session may be another program's,
+// and each of ours also has an index.
 func (s Store) isData(key string) bool {
 	f, prefix := keyschema.Find(strings.TrimPrefix(key, s.Keys.Prefix))
 
-	return f != nil && prefix == "" && !f.Housekeeping
+	return f != nil && prefix == "" && !f.Housekeeping && !strings.HasPrefix(f.Name, "session:")
 }
 
 func (s Store) readLogs(ctx context.Context, userIDs []string, visit func(logInfo)) error {
