@@ -41,8 +41,6 @@ func perform(t *testing.T, s *Store, userID, step string) (err error) {
 		_, _, err = s.Resubscribe(ctx, userID, Resubscription{})
 	case "import":
 		err = importText(t, s, userID, workspace, text)
-	case "overwrite":
-		err = s.Overwrite(ctx, userID, "", mustParse(t, string(text)))
 	case "move": // to an empty gateway
 		exported, failed := s.Export(ctx, userID, workspace, storedIn(t, s, userID, workspace))
 		text, _ = json.Marshal(exported)
@@ -118,7 +116,6 @@ func TestReplacementKeepsWhatTheUserHasSet(t *testing.T) {
 		"moved":                {[]string{"user PATCH " + all, `backend PUT {"muted":["a"]}`, "move", "backend PUT {}"}, all, ""},
 		"moved in a workspace": {[]string{"user PATCH@acme " + scoped, `backend PUT@acme {"muted":["a"]}`, "move@acme", "backend PUT@acme {}"}, "", scoped},
 		"all email, moved":     {[]string{"backend PUT " + emailOff, "move", "backend PUT {}"}, "", ""},
-		"overwritten":          {[]string{"user PATCH " + all, "unsubscribe", `overwrite {"muted":["ads","b"],"options":{"setByUser":["muted.b"]}}`, "backend PUT {}"}, `{"muted":["b"]}`, ""},
 
 		"a workspace's opt-in":         {[]string{"user PATCH@acme " + tipsOn, "backend PUT " + tipsOff, "backend PUT {}", "import " + tipsOff}, tipsOff, tipsOn},
 		"a workspace's wider opt-in":   {[]string{"user PATCH@acme " + emailOn, "backend PUT " + tipsOff}, tipsOff, emailOn},

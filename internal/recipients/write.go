@@ -181,18 +181,6 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 	return errs
 }
 
-// Overwrite stores an exported document with the marks that it has, and keeps nothing of the stored document, not even
-// an unsubscribe. d must come from ParseDocument, or from ParseWorkspaceDocument if workspace is not "".
-func (s *Store) Overwrite(ctx context.Context, userID, workspace string, d Document) error {
-	return s.updateIn(ctx, userID, workspace, restoring, func(stored *Document) error {
-		*stored = d.clone()
-		stored.intent.method = ByImport
-		stored.keepUnnamed(&Document{})
-
-		return nil
-	})
-}
-
 // replaced does what is due after a write.
 func (s *Store) replaced(ctx context.Context, userID string, before, after *Document) {
 	was, is := before.QuietHours, after.QuietHours
