@@ -218,7 +218,12 @@ func wrongSetting(s *site) {
 
 func filesDeleted(s *site) {
 	s.start()
+
+	// The gateway answers a deletion with a rewrite, whose new files would make RemoveAll fail.
+	s.g.Pause()
 	check(s.t, os.RemoveAll(filepath.Dir(s.lastPart())))
+	s.g.Continue()
+
 	s.publish()
 	s.awaitLog("leave the gateway running")
 }

@@ -25,7 +25,7 @@ func (d *Dir) ReachToRead(ctx context.Context, command string, spare ...string) 
 		removeAbandonedCopies(parent)
 	}
 
-	var cause error
+	cause := errUnwritable
 	switch has, _ := d.HasData(); {
 	case has && diskOf(d.Path, os.Geteuid() == 0).exhausted():
 		cause = errDiskFull
@@ -35,15 +35,12 @@ func (d *Dir) ReachToRead(ctx context.Context, command string, spare ...string) 
 		} else if s != nil {
 			s.Close()
 		}
-		cause = errUnwritable
 	default:
 		s, err := d.Reach(ctx, command, false)
-		if !errors.Is(err, errDiskFull) && !errors.Is(err, errUnwritable) {
-			return s, err
-		}
-		cause = errUnwritable
 		if errors.Is(err, errDiskFull) {
 			cause = errDiskFull
+		} else if !errors.Is(err, errUnwritable) {
+			return s, err
 		}
 	}
 
