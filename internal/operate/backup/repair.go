@@ -35,7 +35,7 @@ var errUnrelated = errors.New("it would erase most users, or most of a shard's, 
 const minShardUsers = 5
 
 // PlanRepair checks a file that Export has written with ForRepair, and compares it with the data. It writes nothing.
-// Only a data directory hasMarks that are up to date. The caller must call Close.
+// hasMarks is true for a data directory, because elsewhere any marks are outdated. The caller must call Close.
 func (b *Backup) PlanRepair(ctx context.Context, r io.Reader, hasMarks bool) (*Repair, error) {
 	file, ok := newReplay(r)
 	if !ok {
