@@ -19,7 +19,7 @@ type Memory struct {
 	Data   int64 // Used without clients' buffers
 	Limit  int64
 	System int64 // the memory of the server's machine
-	Evicts bool // at the limit, the server evicts keys instead of rejecting writes
+	Evicts bool  // at the limit, the server evicts keys instead of rejecting writes
 }
 
 // pressure says how close a Redis primary is to its memory limit.
