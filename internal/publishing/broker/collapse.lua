@@ -36,8 +36,9 @@ local function scopedName(n, entry)
   end
 
   local frame = entry[2][FRAME]
-  local head = string.sub(frame, 1, string.find(frame, ',"message":', 1, true) + 1)
-  return string.match(n.collapseKey, '^[^"]*') .. (string.match(head, ',"workspace":(".-)","') or '')
+  local _, last = string.find(frame, ',"message":', 1, true)
+  local workspace = string.match(string.sub(frame, 1, last), ',"workspace":(".-)","%a') -- the name may have quotes too
+  return string.match(n.collapseKey, '^[^"]*') .. (workspace or '')
 end
 
 -- Removes the notification old in favor of id, if it is unread and has the same workspace. Returns old if so.

@@ -52,3 +52,33 @@ func TestAnOlderItemIsReplacedOnlyInItsWorkspace(t *testing.T) {
 		}
 	})
 }
+
+func TestACollapseKeyWorksInAWorkspaceWithAnyName(t *testing.T) {
+	t.Parallel()
+
+	workspaces := []string{"", `a`, `a"`, `a",`, `a","message":`, `a\`, `"`, `<a&b>`, "a\u2028b", "é", "%a"}
+
+	brokertest.OnBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
+		b := New(rdb, Options{Budget: patience})
+		names := map[notify.ID]string{}
+
+		for _, workspace := range slices.Concat(workspaces, workspaces) {
+			d := brokertest.Collapsing("build")
+			d.UserID = "ana"
+			d.Workspace = workspace
+
+			names[publish(t, b, d)[0].ID] = workspace
+		}
+
+		var got []string
+		for _, frame := range brokertest.ReadAll(t, b.Boxes(), "ana") {
+			if frame.JSON != "" {
+				got = append(got, names[frame.ID])
+			}
+		}
+
+		if !slices.Equal(got, workspaces) {
+			t.Errorf("the inbox has items for %q, want %q", got, workspaces)
+		}
+	})
+}
