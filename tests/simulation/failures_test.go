@@ -31,6 +31,18 @@ func (p *player) failures() []failure {
 	}
 }
 
+// outlivedInOutage reports whether no node ran from before a message of n's group was due until the retention had removed
+// n. The gateway then cannot tell that n has gone out early (docs/reference/queues.md).
+func (j *judge) outlivedInOutage(n *notice, channel string, r *rest) bool {
+	pruned := n.born.add(7 * day)
+
+	return j.Retention == shortRetention && slices.ContainsFunc(j.entriesOf(restart), func(e *entry) bool {
+		waits := func(o *notice) bool { return o.asksFor(channel) && j.ready(o, channel).After(e.From) }
+
+		return e.overlaps(pruned) && e.To.Before(r.To) && slices.ContainsFunc(append([]*notice{n}, n.peers...), waits)
+	})
+}
+
 // judgePruned checks that a message is listed as failed if the retention has removed its notification after it was
 // due (docs/reference/queues.md). The list keeps a failure only for the retention period.
 func (j *judge) judgePruned(n *notice, channel string) {

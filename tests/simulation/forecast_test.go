@@ -178,6 +178,11 @@ func (j *judge) mayBeBroughtForward(n *notice, channel string) bool {
 	due := n.due(channel).From
 	jumped := j.reached(due).After(due)
 
+	// Or it may join a pause's summary that was to go out before.
+	if jumped && j.mayHaveMetPause(n, channel, j.reached(due)) && j.mayBeSummarized(n, channel, j.doneBy(due)) {
+		return true
+	}
+
 	return len(n.peers) > 0 || slices.ContainsFunc(j.delays(n, channel), func(delay string) bool {
 		_, err := time.ParseDuration(delay)
 		joins := delay == "digest" || delay == "expiry" || (err == nil && jumped)

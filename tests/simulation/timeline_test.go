@@ -265,7 +265,7 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 	shared := len(j.causes[line{index, n.id}]) > 1 && (n.isResend() || len(n.resends) > 0)
 
 	if arrived.Before(r.From) && index >= 0 && !quoted && !shared && !j.mayRepeat(arrived) && !unconfirmed {
-		return o.State == "failed" && bounced
+		return o.State == "failed" && (bounced || (o.Reason == "given_up" && j.outlivedInOutage(n, channel, r)))
 	}
 
 	switch o.State {
