@@ -34,7 +34,8 @@ type Facts struct {
 
 	Paused bool // the user has paused notifications, and the message is neither urgent nor resent
 
-	// AwaitsApp means that the app has not returned the user's preferences, and the message is neither urgent nor locked.
+	// AwaitsApp means that the app has not returned the user's preferences, and the message is neither a webhook, urgent
+	// nor locked.
 	AwaitsApp bool
 
 	Stored, Fetched Wishes // the preferences in Redis, and those of HERALD_RECIPIENTS_URL

@@ -110,6 +110,17 @@ func TestMessagesWaitWhileTheAppDoesNotReturnPreferences(t *testing.T) {
 	}
 }
 
+func TestAWebhookDigestDoesNotWaitForPreferences(t *testing.T) {
+	t.Parallel()
+
+	d, _ := startWithFailingApp(t, site.Options{})
+
+	d.notify(`"kind":"comment","message":"A comment"`, `"fallback":{"after":1,"via":["webhook"],"digest":30}`)
+	d.pass(time.Minute)
+	d.pass(time.Minute)
+	d.expectChannels("webhook")
+}
+
 func TestUrgentAndLockedMessagesAndOtherUsersDoNotWaitForPreferences(t *testing.T) {
 	t.Parallel()
 

@@ -111,7 +111,7 @@ func (it *Item) applyPreferences(r *Recipient) {
 	it.Stored = r.Choice.WishesFor(it.Labels, it.Channel.Name, it.Urgency)
 	it.Suppressed = r.Choice.Suppressed(r.Contact, it.Kind, it.Channel.Name)
 	it.Paused = it.Event == nil && it.obeysPause(it) // for a group, messageVerdict decides this for the whole message
-	it.AwaitsApp = r.FetchError != nil && !it.Important()
+	it.AwaitsApp = r.FetchError != nil && it.Channel.Personal && !it.Important()
 
 	if r.Fetched != nil {
 		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.now())
