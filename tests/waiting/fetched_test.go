@@ -96,6 +96,10 @@ func TestMessagesWaitWhileTheAppDoesNotReturnPreferences(t *testing.T) {
 		}
 	}
 
+	if got := d.emailSummary(); !strings.Contains(got, "does not return the user's preferences") {
+		t.Errorf("the timeline's summary says %q", got)
+	}
+
 	if !d.healthBlamesTheApp() {
 		t.Error("/health does not say why messages wait")
 	}

@@ -238,6 +238,8 @@ func (m *emailFacts) paused() Finding {
 		found.Text = "Email is paused for everybody: " + strings.TrimSuffix(m.channel.pause, ".") + "."
 	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == reasonPaused }):
 		found.Text = "An email is held back, because the mail server took none at the last attempt."
+	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().Reason == delivery.NoPreferences }):
+		found.Text = "An email is held back, because your app does not return the user's preferences."
 	case slices.ContainsFunc(m.mails, func(a Answer) bool { return a.email().overdue }):
 		found.Text = "An email is overdue, because Herald's storage is full."
 	default:
