@@ -30,8 +30,8 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Expect writes to wait for a Redis replica", excuses: `^gateway --wait-replicas: the default is no longer 0$`},
 	{release: "0.13.0", step: "Choose the retention of new deployments", excuses: `^gateway --log-retention: the default is no longer 168h$`},
 	{release: "0.13.0", step: "Keep the files that settings name below 1 MiB"},
-	{release: "0.13.0", step: "Add `only=group` where a recall should remove a whole group", excuses: `sdk\.Client\)\.Recall(Notification|Broadcast): changed from .* to .*\.\.\.\S+RecallOptions\) error$`},
-	{release: "0.13.0", step: "Remove unknown query parameters from your `DELETE` requests"},
+	{release: "0.13.0", step: "Add `only=group` where a recall should remove a whole group", excuses: recallOfOneEvent},
+	{release: "0.13.0", step: "Remove unknown query parameters from your `DELETE` requests", excuses: unknownDeleteParameters},
 	{release: "0.13.0", step: "Stop sending `until` with a mute"},
 	{release: "0.13.0", step: "Give the events of a group the same `ttl`"},
 	{release: "0.13.0", step: "Accept webhooks of up to 150 KB"},
@@ -55,6 +55,13 @@ var breaks = []deliberateBreak{
 const outdatedNodeResponses = `may be outdated_node is missing|^docs/openapi.yaml > (PUT /workspaces/\{workspace\}|` +
 	`(PUT|PATCH) \S*/preferences\S*|PUT \S*/inbox/mutes\S*|PATCH \S*/notifications\S*|POST /sending/pause|` +
 	`(PATCH|DELETE) /broadcasts/\{id\}) 409 `
+
+// unknownDeleteParameters matches the parameters of extraParams that API gateways do not add.
+const unknownDeleteParameters = `^extras > DELETE \S+ > (client_id|from|locale|tenant|workspace_id) is missing$`
+
+// recallOfOneEvent matches the Go SDK's new option, and the advice to add only=event that a warning used to give.
+const recallOfOneEvent = `sdk\.Client\)\.Recall(Notification|Broadcast): changed from .* to .*\.\.\.\S+RecallOptions\) error$|` +
+	` > delete the workspace > body > warnings\[0\] was "only the name and look are removed`
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {
