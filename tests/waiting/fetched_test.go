@@ -151,6 +151,15 @@ func TestUrgentAndLockedMessagesAndOtherUsersDoNotWaitForPreferences(t *testing.
 	}
 }
 
+func TestAWebhooksDigestDoesNotWaitForPreferences(t *testing.T) {
+	t.Parallel()
+
+	d, _ := startWithFailingApp(t, site.Options{})
+	d.notify(`"message":"A comment"`, `"fallback":{"after":1,"unless":"read","via":["webhook"],"digest":30}`)
+	d.pass(time.Minute)
+	d.expectChannels("webhook")
+}
+
 func TestALockedMessageFollowsQuietHoursWhileTheAppIsDown(t *testing.T) {
 	t.Parallel()
 
