@@ -16,6 +16,7 @@ import (
 	"herald/internal/app"
 	"herald/internal/app/commands"
 	"herald/internal/operate/backup"
+	"herald/internal/redis/box"
 )
 
 // Backups and exports are readable only by their owner. A backup follows a symbolic link, and if root writes it
@@ -187,7 +188,7 @@ func (c importCommand) run(cfg *app.Config) int {
 		verb = "Stored nothing. Checked"
 	}
 
-	return runBackup(cfg, verb, true, func(b *commands.Backup, bar *progressBar) (string, error) {
+	code := runBackup(cfg, verb, true, func(b *commands.Backup, bar *progressBar) (string, error) {
 		file, err := c.open()
 		if err != nil {
 			return "", err
@@ -209,6 +210,11 @@ func (c importCommand) run(cfg *app.Config) int {
 
 		return "the file", err
 	})
+	if code == 0 && !c.DryRun && cfg.Data != "" {
+		box.ForgetSource(cfg.Data)
+	}
+
+	return code
 }
 
 func (c importCommand) open() (*os.File, error) {

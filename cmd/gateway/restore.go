@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"herald/internal/app"
@@ -93,24 +94,51 @@ func (c restoreCommand) restore(ctx context.Context, dir *box.Dir, result *resto
 		return err
 	}
 
-	if dir.CheckLoss() != nil { // what is left may have the mark, but lack older opt-outs
-		mark = ""
-	}
+	result.source = box.Source{Incomplete: dir.CheckLoss() != nil, RestoredAt: time.Now()}
 
 	result.kept, err = trial.Commit(ctx)
-	if err != nil || result.kept == "" {
+	if err != nil {
 		return err
 	}
 
-	server, err := dir.Replaced(result.kept).ReachToRead(ctx, "restore", os.TempDir())
-	_, result.unreadable = errors.AsType[*box.RefusedError](err)
-	result.unreadable = result.unreadable || errors.Is(err, box.ErrNoData)
-	if err == nil {
-		result.descends = backup.Descends(ctx, server.Address, result.from, mark)
-		server.Close()
+	if result.kept != "" {
+		result.source.Name = filepath.Base(result.kept)
+		result.chooseSource(ctx, dir, mark)
 	}
+	trial.NoteSource(result.source)
 
 	return nil
+}
+
+// chooseSource examines the replaced data. If that is only an earlier restore that nobody has repaired, the users'
+// latest choices are in what that restore has replaced.
+func (r *restored) chooseSource(ctx context.Context, dir *box.Dir, mark string) {
+	replaced := dir.Replaced(r.sourcePath())
+	server, err := replaced.ReachToRead(ctx, "restore", os.TempDir())
+	_, refused := errors.AsType[*box.RefusedError](err)
+	r.unreadable = refused || errors.Is(err, box.ErrNoData)
+	if err != nil {
+		return
+	}
+
+	earlier, unrepaired := replaced.Source()
+	data := backup.Examine(ctx, server.Address, r.from, mark, earlier.RestoredAt)
+	server.Close()
+
+	// What is left of incomplete data may have the mark, but lack older opt-outs.
+	if r.source.Incomplete || r.again || !unrepaired || (data.Used && (!data.Paused || earlier.Name == "")) {
+		r.descends = data.Descends && !r.source.Incomplete
+		return
+	}
+
+	r.again, r.source.Name, r.source.Incomplete = true, earlier.Name, earlier.Incomplete
+	if earlier.Name != "" {
+		r.chooseSource(ctx, dir, mark)
+	}
+
+	if data.Later && !r.descends && !r.source.Incomplete { // a later backup is the best that there is
+		r.source.Name, r.descends, r.unreadable = filepath.Base(r.kept), true, false
+	}
 }
 
 func (c restoreCommand) open() (_ io.ReadCloser, name string, _ error) {

@@ -23,10 +23,12 @@ type restored struct {
 	census *backup.Census
 	from   redisx.Keyspace // the database and key prefix of the data in the file
 	kept   string          // the directory with the replaced data, or ""
+	source box.Source      // the data to repair from
 
 	paused     bool // the restore has paused sending
-	unreadable bool // the replaced data cannot be loaded
-	descends   bool // the replaced data descends from the backup
+	again      bool // kept has only an unrepaired restore
+	unreadable bool // the source cannot be loaded
+	descends   bool // the source is complete, and descends from the backup
 }
 
 const undone = `Everything since %s is undone:
@@ -50,8 +52,10 @@ const (
 	isPaused  = "Sending is paused, webhooks included. Repair the data before you resume:"
 	notPaused = "Sending is not paused. If anything has happened since the backup, repair the data first:"
 
-	repeatStep = `  3. Repeat the erasures (DELETE /users/<id>), logouts, and removals of contacts, devices and
-     topic members since the backup, from your app's records.
+	repeatStep = `  3. Before you resume, use your app's records to repeat what has happened since the backup:
+     unsubscribes, mutes, pauses, bounces and changed addresses, erasures (DELETE /users/<id>),
+     logouts, and removals of contacts, devices and topic members. Otherwise users get messages
+     that they have turned off. See docs/backups.md, also if you have no such records.
 `
 	resumeStep = "  %d. Resume sending on the dashboard, or run: %s sending resume\n"
 )
@@ -70,15 +74,29 @@ const (
      If you are restoring to undo such a change, leave out both --repair flags: the import
      then removes nothing. On a staging copy, skip this step.`
 
-	importReplaced = `Before you start the gateway, bring back unsubscribes, preferences, contacts and memberships:
+	importReplaced = `Before you start the gateway, add the preferences, contacts and memberships of the replaced data:
        %[1]s export %[2]s %[4]s && %[1]s import %[3]s %[4]s
-     This removes nothing, because the replaced data is not known to descend from the backup.
-     If that data is wrong, set the unsubscribes from your app's records in step 3 instead.
-     On a staging copy, skip this step.`
+     This removes nothing. Skip it on a staging copy, or if the replaced data is wrong.
+     `
 )
 
-const withoutReplaced = `Bring back the unsubscribes: import a newer export if you have one, or set them from your
-     app's records in step 3.`
+// The reasons for importReplaced.
+const (
+	sourceIncomplete = `The replaced data is incomplete, because its files were cut short or removed. It lacks
+     the users' latest choices, so step 3 is needed.`
+
+	sourceUnrelated = `The replaced data is not known to descend from the backup, so the users' choices since the
+     backup are probably not in it, and step 3 is needed. If it is from a new gateway, as after
+     a dead disk, expect a warning that the export is empty.`
+)
+
+const withoutReplaced = `No replaced data has the users' choices since the backup, so step 3 is needed. Import an
+     export first, but only if it is newer than the backup.`
+
+const restoredAgain = `The replaced data was itself restored and never repaired, so step 1 prefers what that restore
+replaced. If a gateway ran in between, repeat what users chose in that time.`
+
+func (r *restored) sourcePath() string { return filepath.Join(r.dir, r.source.Name) }
 
 func (r *restored) print(took time.Duration) {
 	counts := r.census.Keyspaces[r.from]
@@ -98,15 +116,16 @@ func (r *restored) print(took time.Duration) {
 	program := invocation(os.Args[0])
 	r.printSteps(program, pending)
 
+	if r.again {
+		note(restoredAgain)
+	}
+
 	switch {
 	case r.kept == "":
 		note("%s had no data. If you meant to replace a gateway's data, check --data.", r.dir)
-	case r.unreadable:
+	case r.unreadable && !r.again:
 		note("The earlier data cannot be loaded. Its files are kept in %s until you delete them.", r.kept)
 	default:
-		if all, _ := filepath.Glob(filepath.Join(r.dir, "replaced-*")); len(all) > 1 {
-			note("If you have just restored another backup without repairing it, export the directory that that restore named.")
-		}
 		note("The earlier data is kept in %s until you delete it. To go back:", r.kept)
 		note("  %[1]s backup --data %[2]s - | %[1]s restore --resume --data %[3]s -", program, box.ShellWord(r.kept), box.ShellWord(r.dir))
 	}
@@ -115,22 +134,24 @@ func (r *restored) print(took time.Duration) {
 }
 
 func (r *restored) printSteps(program, pending string) {
-	state, advice := notPaused, importReplaced
+	state, advice := notPaused, importReplaced+sourceUnrelated
 	if r.paused {
 		state = isPaused
 	}
 	if r.descends {
 		advice = repairFromReplaced
+	} else if r.source.Incomplete {
+		advice = importReplaced + sourceIncomplete
 	}
 
 	repair := withoutReplaced
-	if r.kept != "" && !r.unreadable {
-		repair = fmt.Sprintf(advice, program, r.flags(r.kept), r.flags(r.dir), box.ShellWord(filepath.Join(r.kept, "export.jsonl")))
+	if r.source.Name != "" && !r.unreadable {
+		repair = fmt.Sprintf(advice, program, r.flags(r.sourcePath()), r.flags(r.dir), box.ShellWord(filepath.Join(r.sourcePath(), "export.jsonl")))
 	}
 	fmt.Fprintf(os.Stderr, nextSteps, pending, state, repair)
 
 	last := 3
-	if !r.descends {
+	if !r.descends || (r.again && r.source.Name == filepath.Base(r.kept)) {
 		fmt.Fprint(os.Stderr, repeatStep)
 		last++
 	}

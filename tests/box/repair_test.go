@@ -152,7 +152,7 @@ func TestIntegrationThePrintedRepairBringsBackAllChoices(t *testing.T) {
 	c.g.Kill()
 
 	repair := step(t, command(t, env, 0, "Sending is paused", "restore", file), printedRepair)
-	if out := shell(t, nil, repair); !strings.Contains(out, "2 erasures") {
+	if out := shell(t, nil, repair); !strings.Contains(out, "2 erasures") || strings.Contains(out, "erasing") {
 		t.Errorf("the repair says: %s", out)
 	}
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	"herald/internal/app"
 	"herald/internal/base/plural"
@@ -20,6 +22,11 @@ func (b *Backup) Repair(ctx context.Context, r io.Reader, dryRun bool) (string, 
 		return "", fmt.Errorf("%w; nothing was changed", err)
 	}
 	defer repair.Close()
+
+	if len(repair.Spared) > 0 {
+		b.warn(fmt.Sprintf("the file lacks these users, who may be new since the restore, so they are not erased; "+
+			"erase those again whom you had erased: %q", slices.Sorted(maps.Keys(repair.Spared))))
+	}
 
 	summary := "users' choices, devices and logins, and " + plural.Count(int64(len(repair.Erased)), "erasure")
 	if dryRun {

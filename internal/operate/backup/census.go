@@ -175,7 +175,7 @@ func (c *Census) KeyspaceFor(prefix string) redisx.Keyspace {
 }
 
 // Adopt prepares a keyspace of a loaded backup for a gateway with --data: it moves the keys to database 0, records that
-// the backup's nodes have stopped, and pauses sending if asked to. It returns the backup's mark for Descends. No
+// the backup's nodes have stopped, and pauses sending if asked to. It returns the backup's mark for Examine. No
 // gateway may be using the server.
 func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace, pause bool) (mark string, _ error) {
 	client := connect(socket, 0)

@@ -4,10 +4,13 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/redis/keyschema"
+	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 
@@ -49,10 +52,22 @@ func newestMark(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace) 
 	return marks[0], nil
 }
 
-// Descends reports whether the data of a server descends from the backup for which Census.Adopt has returned mark.
-func Descends(ctx context.Context, socket string, keys redisx.Keyspace, mark string) bool {
+// Replaced describes data that a restore has replaced.
+type Replaced struct {
+	Descends bool // from the backup
+	Later    bool // it descends from a later backup too
+	Used     bool // a gateway may have run on it since it was restored itself
+	Paused   bool // by that restore
+}
+
+// Examine describes the data of a server. mark is what Census.Adopt has returned for the backup.
+func Examine(ctx context.Context, socket string, keys redisx.Keyspace, mark string, restoredAt time.Time) Replaced {
 	client := connect(socket, 0)
 	defer func() { _ = client.Close() }()
 
-	return client.ZScore(ctx, marksFamily.Key(keys), mark).Err() == nil
+	laterMarks, markErr := client.ZRevRank(ctx, marksFamily.Key(keys), mark).Result()
+	used := membership.MayHaveStarted(ctx, client, keys, restoredAt)
+	sending, err := sendcontrol.New(client, keys, time.Minute, nil).Refresh(ctx)
+
+	return Replaced{Descends: markErr == nil, Later: laterMarks > 0, Used: used, Paused: err == nil && sending.Restored()}
 }

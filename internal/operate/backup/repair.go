@@ -11,6 +11,7 @@ import (
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/recipients"
 	"herald/internal/redis/janitor"
+	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 
@@ -20,12 +21,16 @@ import (
 type Repair struct {
 	// Erased lists the users whom Run erases.
 	Erased []string
+	// Spared has the users whom the file lacks, but whom a gateway may have created since the restore.
+	Spared map[string]bool
 
 	b      *Backup
 	file   replay
 	keys   map[string]bool // of the file; true once Run has removed the restored key
 	stale  []string        // keys that the file lacks
 	paused bool            // by a restore
+
+	exportedAt int64 // in Unix ms
 }
 
 var errUnrelated = errors.New("it would erase most users, or most of a shard's, so the file is probably incomplete, or not from the data " +
@@ -42,7 +47,7 @@ func (b *Backup) PlanRepair(ctx context.Context, r io.Reader, hasMarks bool) (*R
 		return nil, errors.New("a repair reads its input twice: name a file instead of a pipe")
 	}
 
-	repair := &Repair{b: b, file: file, keys: map[string]bool{}}
+	repair := &Repair{b: b, file: file, keys: map[string]bool{}, Spared: map[string]bool{}}
 
 	err := repair.plan(ctx, hasMarks)
 	if err != nil {
@@ -88,8 +93,15 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		restoredAt = max(restoredAt, int64(mark.Score))
 	}
 
+	since := restoredAt
+	if !hasMarks || since == 0 { // the time of the restore is unknown, but the export usually comes before it
+		since = r.exportedAt
+	}
+	started := membership.MayHaveStarted(ctx, b.rdb, b.o.Keys, time.UnixMilli(since))
+
 	users := map[string]bool{}
-	kept, erased := map[string]int{}, map[string]int{} // by shard
+	kept, erased := map[string]int{}, map[string]int{} // by shard; erased also counts those who may have been
+	allErased := 0
 	err = janitor.Scan(ctx, b.rdb, b.o.Keys.Key("*"), janitor.Options{Budget: b.o.Budget, Pause: time.Microsecond}, func(keys []string) error {
 		found, err := b.newUsers(ctx, keys, users)
 		if err != nil {
@@ -102,10 +114,18 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 			cameBack := u.oldest != 0 && u.oldest < from
 			shard := redisx.Shard(ctx, b.rdb, recipients.PreferencesFamily.Of(b.o.Keys, u.userID))
 
+			if !exists && (isNew || (started && (u.oldest == 0 || u.oldest > since))) {
+				r.Spared[u.userID] = true
+			}
+
 			if isNew || (exists && !cameBack) {
 				kept[shard]++
-			} else {
-				erased[shard]++
+				continue
+			}
+
+			erased[shard]++
+			allErased++
+			if !r.Spared[u.userID] {
 				r.Erased = append(r.Erased, u.userID)
 			}
 		}
@@ -113,7 +133,7 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		keys, err = b.copiedKeys(ctx, keys)
 		r.stale = append(r.stale, slices.DeleteFunc(keys, func(key string) bool {
 			_, inFile := r.keys[key]
-			return inFile || key == marksFamily.Key(b.o.Keys)
+			return inFile || r.spares(key) || key == marksFamily.Key(b.o.Keys)
 		})...)
 
 		return err
@@ -122,7 +142,7 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		return err
 	}
 
-	if 2*len(r.Erased) > len(users) {
+	if 2*allErased > len(users) {
 		return errUnrelated
 	}
 
@@ -135,6 +155,14 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 	return nil
 }
 
+// spares reports whether a key of a spared user stays. Their devices, sessions and topics do not, because those are
+// also in shared keys, which the file replaces.
+func (r *Repair) spares(key string) bool {
+	userID, suffix, _ := r.b.o.Keys.CutUserKey(key)
+
+	return r.Spared[userID] && !slices.Contains([]string{"push", "mobile1", "sessions", "topics"}, suffix)
+}
+
 // readFile returns each user's HistoryFrom, and whether the file has the mark of a backup.
 func (r *Repair) readFile(mark string) (historyFrom map[string]int64, hasMark bool, _ error) {
 	historyFrom = map[string]int64{}
@@ -144,6 +172,7 @@ func (r *Repair) readFile(mark string) (historyFrom map[string]int64, hasMark bo
 		switch record := record.(type) {
 		case userRecord:
 			historyFrom[record.UserID] = record.HistoryFrom
+			r.exportedAt = record.ExportedAt
 		case keyRecord:
 			r.keys[r.b.o.Keys.Key(record.Key)] = false
 			if record.Key == marksFamily.Name {
@@ -172,7 +201,7 @@ func (r *Repair) Pause(ctx context.Context) error {
 // Run repairs the data. The erasures come first, because an erased user may have come back with new preferences.
 func (r *Repair) Run(ctx context.Context, erase func(ctx context.Context, userID string) error) error {
 	for i, userID := range r.Erased {
-		r.b.o.Progress(Progress{Phase: "erasing", Done: int64(i), Total: int64(len(r.Erased))})
+		r.b.o.Progress(Progress{Phase: "erasing", Done: int64(i), Total: int64(len(r.Erased)), Records: int64(i + 1)})
 
 		err := erase(ctx, userID)
 		if err != nil {

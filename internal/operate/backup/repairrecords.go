@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -23,6 +24,7 @@ type userRecord struct {
 	// HistoryFrom is the ID of the user's very first notification, 0 if that has been trimmed, or noHistory. A backup
 	// that has an earlier notification is from before an erasure.
 	HistoryFrom int64 `json:"historyFrom"`
+	ExportedAt  int64 `json:"exportedAt"` // in Unix ms
 }
 
 const noHistory = math.MaxInt64
@@ -44,7 +46,9 @@ var (
 	userKind = kind{
 		name: "user", noun: "user", optional: true,
 		owner: noOwner, key: noKey, warnings: noWarnings,
-		parse: func(l *line) any { return userRecord{UserID: l.id("userId"), HistoryFrom: l.count("historyFrom")} },
+		parse: func(l *line) any {
+			return userRecord{UserID: l.id("userId"), HistoryFrom: l.count("historyFrom"), ExportedAt: l.count("exportedAt")}
+		},
 	}
 	keyKind = kind{
 		name: "key", noun: "copied key", optional: true,
@@ -183,7 +187,7 @@ func (e *exporter) exportForRepair(ctx context.Context, keys []string) error {
 	}
 
 	for _, u := range users {
-		_ = e.write(userKind, "", userRecord{userKind.name, u.userID, u.from}) // Flush reports errors
+		_ = e.write(userKind, "", userRecord{userKind.name, u.userID, u.from, time.Now().UnixMilli()}) // Flush reports errors
 	}
 
 	keys, err = e.copiedKeys(ctx, keys)

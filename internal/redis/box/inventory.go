@@ -175,5 +175,5 @@ func (d *Dir) refuseLoss(what, keepRest string) error {
 	}
 
 	return refuse("%s has lost data: %s; nothing was changed. Put the files back, or restore a backup with gateway restore --data %s FILE. "+
-		"%s; users may then get messages that they have turned off", d.Path, what, ShellWord(d.Path), goOn)
+		"%s; users may then get messages that they have turned off, so start with HERALD_SENDING=paused until you have set their choices again", d.Path, what, ShellWord(d.Path), goOn)
 }

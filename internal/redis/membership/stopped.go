@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"time"
 
 	"herald/internal/redis/redisx"
 )
@@ -26,4 +27,12 @@ func MarkAllStopped(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspa
 	}
 
 	return rdb.Unlink(ctx, m.aboutKey()).Err()
+}
+
+// MayHaveStarted reports whether a node may have started after a time. Each start renews the life of the hash of nodes,
+// so false is certain, and true is certain for the last day unless Redis fails.
+func MayHaveStarted(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, after time.Time) bool {
+	left, err := rdb.PTTL(ctx, nodesFamily.Key(keys)).Result()
+
+	return err != nil || time.Since(after) > nodesLife-left
 }
