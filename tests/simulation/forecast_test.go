@@ -268,7 +268,21 @@ func (j *judge) brokenSummary(user, text string, r *rest) string {
 		return waits && due.After(r.To) && j.reached(due).After(due) && j.doneBy(due).After(next) && j.earliest(n, "email").Before(next)
 	}
 
-	early := next.Before(at.Add(-lateSlack)) && next.After(r.Looked.To) && !slices.ContainsFunc(j.notices, joinedLate)
+	// Or it may pass both the end of a window and that of the paused day which would have held its email.
+	escapedPause := func(n *notice) bool {
+		if n.user != user || n.stored == no || !n.asksFor("email") {
+			return false
+		}
+
+		ready := j.earliest(n, "email")
+		jump := span{ready, j.reached(ready)}
+
+		return ready.After(r.To) && !next.Before(jump.To) && !next.After(j.doneBy(ready)) && j.paused(user, jump) == maybe
+	}
+
+	jumpedOver := slices.ContainsFunc(j.notices, joinedLate) || slices.ContainsFunc(j.notices, escapedPause)
+
+	early := next.Before(at.Add(-lateSlack)) && next.After(r.Looked.To) && !jumpedOver
 	if early && len(r.Timelines[user]) <= summarized {
 		return "came earlier"
 	}

@@ -75,12 +75,26 @@ func (j *judge) heldEmails() []heldEmail {
 		e := heldEmail{notice: n, arrived: j.arrival(n, "email", ""), index: j.shown(n, "email", span{j.Start, never})}
 		e.since = j.heldSince(n, e.arrived)
 
+		if j.mayOvertakeItsPlace(e) {
+			continue
+		}
+
 		if e.since != nil && e.arrived.After(e.since.Looked.To) && j.staysHeld(e, e.since.To) {
 			all = append(all, e)
 		}
 	}
 
 	return all
+}
+
+// mayOvertakeItsPlace reports whether e is a replacement whose own delays ended after the pause, in the same jump of the
+// clock as the wait that it has taken over. Either of them may then send it.
+func (j *judge) mayOvertakeItsPlace(e heldEmail) bool {
+	own := e.stepVia("email")
+	ready := j.reached(e.born.From.Add(own.After)).Add(own.Digest)
+	landing := span{j.reached(ready), j.doneBy(ready)}
+
+	return len(e.waits["email"].holders) > 0 && landing.overlaps(span{e.arrived, e.arrived}) && j.paused(e.user, landing) == no
 }
 
 // staysHeld reports whether nothing has ended or disturbed a held email by t.
@@ -199,8 +213,13 @@ func (j *judge) judgeHeldTogether(e, o heldEmail) {
 
 	released := later(e.since.To, j.onItsWay(m, j.Start).From)
 
+	// The flood limit may have left o over from an earlier summary.
+	leftOver := mayMeetLimit && slices.ContainsFunc(j.Messages, func(summary message) bool {
+		return summary.User == m.User && summary.Paused && summary.At.After(o.due("email").From) && summary.At.Before(released)
+	})
+
 	switch {
-	case o.hasFiles() && o.arrived.After(released) && o.arrived.Before(m.At):
+	case o.hasFiles() && o.arrived.After(released) && o.arrived.Before(m.At) && !leftOver:
 		j.blame("files first", o.notice, "came before the email with the others that her pause has held, at %s", clock(m.At))
 	case o.arrived.After(m.At) && !mayFollow, o.arrived.After(sending.To) && !mayMeetLimit:
 		j.blame("pause's email", o.notice, "was held, but was not in the email with %s at %s", e.notice, clock(m.At))

@@ -363,6 +363,12 @@ func (h *history) down(channel string, s span) bool {
 	return h.unrepaired(s, func(e *entry) bool { return e.Do == outage && e.Channel == channel })
 }
 
+// unconfirmed reports whether a message that arrived at t was a text to which the app has responded with 500. For the
+// gateway, that attempt has failed.
+func (h *history) unconfirmed(channel string, t time.Time) bool {
+	return channel == "sms" && h.down(channel, span{t, t})
+}
+
 // unrepaired reports whether a trouble had begun, and was not yet repaired, at some time in s.
 func (h *history) unrepaired(s span, trouble func(*entry) bool) bool {
 	found := false

@@ -496,7 +496,7 @@ func (j *judge) paidBefore(index int, n *notice) time.Time {
 			continue
 		}
 
-		if j.mayRetryWithNewID(first, m) {
+		if j.mayRetryWithNewID(n, first, m) {
 			continue
 		}
 
@@ -518,10 +518,12 @@ func (j *judge) paidBefore(index int, n *notice) time.Time {
 
 // mayRetryWithNewID reports whether a message may be the retry of a text that the app has sent without confirming it.
 // The app cannot drop that retry if a group's message now leads with another event (docs/custom-channels.md).
-func (j *judge) mayRetryWithNewID(first, retry message) bool {
-	unconfirmed := first.Channel == "sms" && j.down(first.Channel, span{first.At, first.At})
+// An event that has joined n's group in between leaves its ID to the item, even if it is recalled.
+func (j *judge) mayRetryWithNewID(n *notice, first, retry message) bool {
+	joinedBetween := func(o *notice) bool { return o.born.overlaps(span{first.At, retry.At}) }
+	changed := !maps.EqualFunc(first.Traces, retry.Traces, slices.Equal) || slices.ContainsFunc(n.followers(retry.At), joinedBetween)
 
-	return unconfirmed && !maps.EqualFunc(first.Traces, retry.Traces, slices.Equal)
+	return changed && j.unconfirmed(first.Channel, first.At)
 }
 
 // judgeLine checks one event that a message names, which in a group need not be due itself.

@@ -262,7 +262,7 @@ func (j *judge) judgeFloodLimit() {
 	bursts := map[burst]int{}
 
 	for i, m := range j.Messages {
-		if !j.ofOneFlow(i) || j.mayRepeat(m.At) {
+		if !j.ofOneFlow(i) || j.mayRepeat(m.At) || j.unconfirmed(m.Channel, m.At) {
 			continue
 		}
 

@@ -157,12 +157,15 @@ func (n *notice) mayBeDropped(t time.Time) bool {
 }
 
 // onlyCounted reports whether n's group may keep no event with its kind and fallback at t. It keeps the oldest and the
-// newest of those that wait (docs/groups.md), so both must have been recalled. It cannot send the others.
+// newest of those that wait (docs/groups.md), so both must have been recalled or discarded, or have expired. It cannot
+// send the others.
 func (n *notice) onlyCounted(t time.Time) bool {
-	recalled := func(o *notice) bool { return o.resembles(n) && o.was(span{t, t}, "recalled") != no }
-	older := func(o *notice) bool { return recalled(o) && o.before(n) != no }
+	ended := func(o *notice) bool {
+		return o.resembles(n) && o.was(span{t, t}, "recalled", "ttl ended", "discarded", "discarded by kind") != no
+	}
+	older := func(o *notice) bool { return ended(o) && o.before(n) != no }
 
-	return n.buried(t) && slices.ContainsFunc(n.peers, older) && slices.ContainsFunc(n.followers(t), recalled)
+	return n.buried(t) && slices.ContainsFunc(n.peers, older) && slices.ContainsFunc(n.followers(t), ended)
 }
 
 func (n *notice) inGroupOf(i item) bool {

@@ -295,12 +295,13 @@ func wholeGroup() string {
 }
 
 func (p *player) recall(e *entry) bool {
+	target := p.publishOf(e.Target)
 	path := ""
 
 	switch {
 	case e.How == "id":
 		path = p.pathOf(e)
-	case e.How == "whole" && p.publishOf(e.Target).Broadcast != "":
+	case e.How == "whole" && target.Broadcast != "" && !target.Event.Ephemeral:
 		path = p.pathOf(e) + wholeGroup()
 	case e.How == "workspace":
 		path = "/users/" + e.User + "/inbox" + query("workspace", e.Workspace)

@@ -261,10 +261,9 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 	// A later message may quote an event that was skipped, and one of a fallback and its resend may still wait.
 	index := j.shown(n, channel, span{arrived, arrived})
 	quoted := len(n.peers) > 0 && j.doubt(n, channel, span{n.firstCheck(channel), arrived}) != ""
-	unconfirmed := channel == "sms" && j.down(channel, span{arrived, arrived}) // the app has accepted it, but responded with 500
 	shared := len(j.causes[line{index, n.id}]) > 1 && (n.isResend() || len(n.resends) > 0)
 
-	if arrived.Before(r.From) && index >= 0 && !quoted && !shared && !j.mayRepeat(arrived) && !unconfirmed {
+	if arrived.Before(r.From) && index >= 0 && !quoted && !shared && !j.mayRepeat(arrived) && !j.unconfirmed(channel, arrived) {
 		return o.State == "failed" && (bounced || (o.Reason == "given_up" && j.outlivedInOutage(n, channel, r)))
 	}
 
