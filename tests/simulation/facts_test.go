@@ -147,6 +147,11 @@ func learnMark(e entry, all []*notice) {
 			n.learn("seen", e.span, false)
 		}
 
+		// A read position also counts for the wait of a replaced notification.
+		if e.How == "readUpTo" && n.Collapse != "" && n.serial <= e.Items[0].ID {
+			n.learn("below the read position", e.span, false)
+		}
+
 		switch {
 		case v == no:
 		case what == "unread":

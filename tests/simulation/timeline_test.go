@@ -291,6 +291,8 @@ func (j *judge) outcomeIsTrue(n *notice, channel string, o outcome, r *rest) boo
 		switch o.Reason {
 		case "gone":
 			return n.was(life, gone...) != no
+		case "read":
+			return excused["read"] != no || min(excused["replaced"], n.was(life, "below the read position")) != no
 		case "cancelled":
 			return len(excused.atLeast(maybe)) > 0
 		default:
