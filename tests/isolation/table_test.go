@@ -29,6 +29,7 @@ var rows = map[string]struct {
 	"A rejected sender":          {nil, checkRejectedSender},
 	"The rate limit":             {[]string{"HERALD_PUBLISH_LIMIT=30/1h", "HERALD_WORKSPACE_LIMIT=10/1h"}, checkRateLimit},
 	"A user's flood limit":       {[]string{"HERALD_FLOOD_LIMIT=2/1h"}, checkFloodLimit},
+	"A collapse key":             {nil, checkCollapseKey},
 }
 
 const oneConnection = "HERALD_SMTP_CONNECTIONS=1"
@@ -209,5 +210,24 @@ func checkFloodLimit(t *testing.T, d *deployment) {
 
 	if place := placeOfBeta(d.awaitEmails(3)); place != 2 {
 		t.Errorf("Beta's email is at place %d", place)
+	}
+}
+
+func checkCollapseKey(t *testing.T, d *deployment) {
+	d.addContacts("ana")
+
+	gatewaytest.WhilePaused(t, d, func() {
+		for _, workspace := range []string{"beta", "acme", "acme"} {
+			d.notify(workspace, []string{"ana"}, via("email"), `"collapseKey":"build"`)
+		}
+	})
+
+	inbox := d.call("GET", "/users/ana/inbox", "").Body
+	if strings.Count(inbox, "From beta") != 1 || strings.Count(inbox, "From acme") != 1 {
+		t.Errorf("the inbox should have one notification from each workspace: %s", inbox)
+	}
+
+	if placeOfBeta(d.awaitEmails(2)) < 0 {
+		t.Error("Beta's email is missing")
 	}
 }
