@@ -61,7 +61,7 @@ const unknownDeleteParameters = `^extras > DELETE \S+ > (client_id|from|locale|t
 
 // recallOfOneEvent matches the Go SDK's new option, and the advice to add only=event that a warning used to give.
 const recallOfOneEvent = `sdk\.Client\)\.Recall(Notification|Broadcast): changed from .* to .*\.\.\.\S+RecallOptions\) error$|` +
-	` > delete the workspace > body > warnings\[0\] was "only the name and look are removed`
+	` > delete( the workspace)? > body > warnings\[0\] was "only the name and look are removed`
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {
