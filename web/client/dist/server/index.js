@@ -191,6 +191,68 @@ function invalid(detail) {
   return new HeraldError("bad_request", detail);
 }
 
+// src/server/things.ts
+var ALL_USERS_WAIT_MS = 6e4;
+function checkNames(selection) {
+  for (const field of ["about", "ref"]) {
+    const name = selection[field];
+    const valid = typeof name === "string" || typeof name === "bigint" || Number.isSafeInteger(name);
+    if (field in selection && !valid) throw new HeraldError("bad_request", `${field} must be a string, a BigInt, or an integer below 2^53`);
+  }
+}
+function checkFilter(filter, known) {
+  if (typeof filter !== "object" || filter === null) throw new HeraldError("bad_request", `the filter must be an object with ${known.join(", ")}`);
+  const unknown = Object.keys(filter).find((field) => !known.includes(field));
+  if (unknown !== void 0) throw new HeraldError("bad_request", `the filter has no field ${unknown}, so nothing was changed; it takes ${known.join(", ")}`);
+  if ("kind" in filter && !String(filter.kind ?? "")) throw new HeraldError("bad_request", "kind must not be empty; to select all kinds, leave the field out");
+  checkNames(filter);
+}
+function kindsOf({ kind, kinds }) {
+  return kind == null ? kinds : [kinds ?? [], kind].flat();
+}
+function thingQuery(about, filter, others) {
+  checkFilter(filter, ["kind", "kinds", "workspace", ...others]);
+  checkNames({ about });
+  if (filter.kinds?.length === 0) throw new HeraldError("bad_request", "kinds must not be empty");
+  return { about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace };
+}
+
+// src/server/live.ts
+var GRANT_LIMIT_MS = 5e3;
+function updateLive(transport, update, signal) {
+  const versioned = update.version != null;
+  if (versioned && !Number.isInteger(update.version)) throw new HeraldError("bad_request", "version must be an integer");
+  return transport.send({ method: "POST", path: "/live", body: encode(update), once: !versioned, signal });
+}
+async function changeLiveAccess(transport, access, signal) {
+  const call = { method: "POST", path: "/live/access", body: encode(access), signal };
+  const { about, workspace, allow, deny } = JSON.parse(call.body);
+  if (!allow?.length) return transport.send(call);
+  try {
+    return await transport.send({ ...call, limitMs: GRANT_LIMIT_MS });
+  } catch (error) {
+    if (deny?.length && error instanceof HeraldError && error.retryable) {
+      await transport.send({ ...call, body: encode({ about, workspace, deny }) });
+    }
+    throw error;
+  }
+}
+function resourceQuery(about, where) {
+  checkNames({ about });
+  return { about, ...workspaceQuery(where, where?.workspace != null) };
+}
+function filterQuery(filter) {
+  return workspaceQuery(filter, "workspace" in Object(filter));
+}
+function workspaceQuery(filter, given) {
+  checkFilter(filter, ["workspace"]);
+  if (!given) return {};
+  const { workspace } = filter;
+  const valid = typeof workspace === "string" || typeof workspace === "bigint" || Number.isSafeInteger(workspace);
+  if (!valid || workspace === "") throw new HeraldError("bad_request", "workspace must be a name, or be left out");
+  return { workspace };
+}
+
 // src/server/publish.ts
 var OPTIONS = ["idempotencyKey", "traceparent", "signal"];
 var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
@@ -264,32 +326,6 @@ function join(parts) {
   const error = parts.find((part) => part.error)?.error;
   const warnings = [...new Set(parts.flatMap((part) => part.warnings ?? []))];
   return { ok: !error, ...error && { error }, results: parts.flatMap((part) => part.results ?? []), ...warnings.length > 0 && { warnings } };
-}
-
-// src/server/things.ts
-var ALL_USERS_WAIT_MS = 6e4;
-function checkNames(selection) {
-  for (const field of ["about", "ref"]) {
-    const name = selection[field];
-    const valid = typeof name === "string" || typeof name === "bigint" || Number.isSafeInteger(name);
-    if (field in selection && !valid) throw new HeraldError("bad_request", `${field} must be a string, a BigInt, or an integer below 2^53`);
-  }
-}
-function checkFilter(filter, known) {
-  if (typeof filter !== "object" || filter === null) throw new HeraldError("bad_request", `the filter must be an object with ${known.join(", ")}`);
-  const unknown = Object.keys(filter).find((field) => !known.includes(field));
-  if (unknown !== void 0) throw new HeraldError("bad_request", `the filter has no field ${unknown}, so nothing was changed; it takes ${known.join(", ")}`);
-  if ("kind" in filter && !String(filter.kind ?? "")) throw new HeraldError("bad_request", "kind must not be empty; to select all kinds, leave the field out");
-  checkNames(filter);
-}
-function kindsOf({ kind, kinds }) {
-  return kind == null ? kinds : [kinds ?? [], kind].flat();
-}
-function thingQuery(about, filter, others) {
-  checkFilter(filter, ["kind", "kinds", "workspace", ...others]);
-  checkNames({ about });
-  if (filter.kinds?.length === 0) throw new HeraldError("bad_request", "kinds must not be empty");
-  return { about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace };
 }
 
 // src/server/direct.ts
@@ -366,9 +402,10 @@ var Transport = class {
     const started = performance.now();
     let budget = this.#options.retryForMs ?? RETRY_MS;
     let maybeDone = false;
+    const deadline = started + (call.limitMs ?? Infinity);
     for (let backoff = 100; ; backoff = Math.min(2 * backoff, 5e3)) {
       try {
-        return await this.#attempt(call);
+        return await this.#attempt(call, deadline);
       } catch (error) {
         if (!(error instanceof HeraldError)) throw error;
         if (maybeDone && call.method === "DELETE" && !call.alwaysFound && error.code === "not_found") return void 0;
@@ -376,26 +413,27 @@ var Transport = class {
         if (!error.retryable || call.once && maybeDone) throw error;
         if (error.status === 429) budget = this.#options.retryForMs ?? RATE_LIMITED_RETRY_MS;
         const wait = 1e3 * (error.retryAfter ?? 0) + backoff * (1 + Math.random()) / 2;
-        if (performance.now() - started + wait > budget) throw error;
+        if (performance.now() - started + wait > Math.min(budget, deadline - started)) throw error;
         await sleep(wait, call.signal);
         if (call.signal?.aborted) throw cancelled(call.signal, error);
+        if (performance.now() >= deadline) throw error;
       }
     }
   }
-  async #attempt(call) {
-    const [response, text] = await this.#exchange(call);
+  async #attempt(call, deadline) {
+    const [response, text] = await this.#exchange(call, deadline);
     const json = parseObject(text);
     if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
     call.check?.(json);
     if (Array.isArray(json.warnings)) for (const text2 of json.warnings) (this.#options.onWarning ?? logOnce)(text2);
     return json;
   }
-  async #exchange({ method, path: path2, body, headers, signal, once, waitMs = 0 }) {
+  async #exchange({ method, path: path2, body, headers, signal, once, waitMs = 0 }, deadline) {
     if (signal?.aborted) throw cancelled(signal);
     const { fetch = globalThis.fetch, timeoutMs = 1e4 } = this.#options;
     const attempt = new AbortController();
     const abort = () => attempt.abort();
-    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, 2 ** 31 - 1));
+    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, deadline - performance.now(), 2 ** 31 - 1));
     signal?.addEventListener("abort", abort);
     try {
       const response = await fetch(this.#url + path2, {
@@ -930,6 +968,89 @@ var Herald = class {
   async *listMutes(userId, filter = {}, options) {
     const { workspace, about } = this.#transport.checked(filter, ["workspace", "about"]);
     for await (const page of this.#pages(path`/users/${userId}/inbox/mutes`, { workspace, about, limit: 100 }, options)) yield* page.mutes;
+  }
+  /**
+   * Stores a resource's live update, and sends it to the pages that are watching the resource.
+   *
+   * Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request that
+   * may have reached the gateway, because the retry could replace a newer update.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param update The resource and its new message.
+   * @returns The update's `seq`. A retry reports `stale` if an earlier attempt stored the update.
+   * @example
+   * ```ts
+   * await herald.updateLive({
+   *   about: 'ticket:17',
+   *   message: {status: 'closed'},
+   *   version: 8,
+   * });
+   * ```
+   */
+  async updateLive(update, options) {
+    return updateLive(this.#transport, update, this.#signalOf(options));
+  }
+  /**
+   * Allows users to watch a resource, or denies them.
+   *
+   * Allow a user when you serve the page, before you read the page's data. A call with `allow`
+   * gives up after five seconds, because a late grant could undo a denial. If it also has `deny`,
+   * the SDK then sends the denial alone, with the usual retries, before the call fails.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param access The resource, and up to 1,000 users in all.
+   * @returns The resource's current `seq`, and the users whose grants were refused.
+   * @example
+   * ```ts
+   * const {seq} = await herald.changeLiveAccess({
+   *   about: 'ticket:17',
+   *   allow: ['ana'],
+   *   viewers: true,
+   * });
+   * ```
+   */
+  async changeLiveAccess(access, options) {
+    return changeLiveAccess(this.#transport, access, this.#signalOf(options));
+  }
+  /**
+   * Gets a resource's live update and its viewers.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `ticket:17`.
+   * @param where Names the resource's workspace.
+   * @returns The current state, whose `seq` is 0 if no update is stored.
+   */
+  async getLive(about, where = {}, options) {
+    return this.#send("GET", `/live${search(resourceQuery(about, where))}`, options);
+  }
+  /**
+   * Deletes a resource's live update, and denies all users. For ten seconds, Herald also refuses
+   * new grants for the resource.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `ticket:17`.
+   * @param where Names the resource's workspace.
+   */
+  async deleteLive(about, where = {}, options) {
+    const target = `/live${search(resourceQuery(about, where))}`;
+    await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
+  }
+  /**
+   * Denies a user every live resource, or those of one workspace. For ten seconds, Herald also
+   * refuses new grants for them.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects a workspace.
+   */
+  async revokeLiveAccess(userId, filter = {}, options) {
+    const target = path`/users/${userId}/live` + search(filterQuery(filter));
+    await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /**
    * Lists a user's scheduled notifications.

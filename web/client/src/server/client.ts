@@ -4,11 +4,13 @@ import {discardBody} from './discard.js';
 import type {DiscardSelection} from './discard.js';
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
+import {changeLiveAccess, filterQuery, resourceQuery, updateLive} from './live.js';
+import type {LiveFilter, LiveOptions} from './live.js';
 import {notify, notifyBatch} from './publish.js';
 import type {NotifyOptions} from './publish.js';
 import type {
   Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
-  LeaveResult, LogoutResult, MemberChange, MemberCount, Mute, PreferenceOptions,
+  LeaveResult, LiveAccess, LiveAccessResult, LiveState, LiveUpdate, LiveUpdateResult, LogoutResult, MemberChange, MemberCount, Mute, PreferenceOptions,
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
   ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
@@ -140,8 +142,8 @@ type Query = Record<string, string | number | bigint | boolean | readonly Name[]
  * `idempotency_in_progress`.
  *
  * A few calls would take effect twice if they were repeated: `createSession`, `resendNotification`,
- * `resendAndLiftSuppression`, and `discardMessages` without `before`. The client retries them only
- * after a 429, or if it couldn't connect.
+ * `resendAndLiftSuppression`, `discardMessages` without `before`, and `updateLive` without a
+ * `version`. The client retries them only after a 429, or if it couldn't connect.
  *
  * Long lists of users are split into several requests. The client sends them in order, and stops at
  * the first one that fails.
@@ -650,6 +652,96 @@ export class Herald {
     const {workspace, about} = this.#transport.checked(filter, ['workspace', 'about']);
 
     for await (const page of this.#pages<{mutes: Mute[]}>(path`/users/${userId}/inbox/mutes`, {workspace, about, limit: 100}, options)) yield* page.mutes;
+  }
+
+  /**
+   * Stores a resource's live update, and sends it to the pages that are watching the resource.
+   *
+   * Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request that
+   * may have reached the gateway, because the retry could replace a newer update.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param update The resource and its new message.
+   * @returns The update's `seq`. A retry reports `stale` if an earlier attempt stored the update.
+   * @example
+   * ```ts
+   * await herald.updateLive({
+   *   about: 'ticket:17',
+   *   message: {status: 'closed'},
+   *   version: 8,
+   * });
+   * ```
+   */
+  async updateLive(update: LiveUpdate, options?: CallOptions): Promise<LiveUpdateResult> {
+    return updateLive(this.#transport, update, this.#signalOf(options));
+  }
+
+  /**
+   * Allows users to watch a resource, or denies them.
+   *
+   * Allow a user when you serve the page, before you read the page's data. A call with `allow`
+   * gives up after five seconds, because a late grant could undo a denial. If it also has `deny`,
+   * the SDK then sends the denial alone, with the usual retries, before the call fails.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param access The resource, and up to 1,000 users in all.
+   * @returns The resource's current `seq`, and the users whose grants were refused.
+   * @example
+   * ```ts
+   * const {seq} = await herald.changeLiveAccess({
+   *   about: 'ticket:17',
+   *   allow: ['ana'],
+   *   viewers: true,
+   * });
+   * ```
+   */
+  async changeLiveAccess(access: LiveAccess, options?: CallOptions): Promise<LiveAccessResult> {
+    return changeLiveAccess(this.#transport, access, this.#signalOf(options));
+  }
+
+  /**
+   * Gets a resource's live update and its viewers.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `ticket:17`.
+   * @param where Names the resource's workspace.
+   * @returns The current state, whose `seq` is 0 if no update is stored.
+   */
+  async getLive(about: Name, where: LiveOptions = {}, options?: CallOptions): Promise<LiveState> {
+    return this.#send('GET', `/live${search(resourceQuery(about, where))}`, options);
+  }
+
+  /**
+   * Deletes a resource's live update, and denies all users. For ten seconds, Herald also refuses
+   * new grants for the resource.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `ticket:17`.
+   * @param where Names the resource's workspace.
+   */
+  async deleteLive(about: Name, where: LiveOptions = {}, options?: CallOptions): Promise<void> {
+    const target = `/live${search(resourceQuery(about, where))}`;
+
+    await this.#transport.send({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)});
+  }
+
+  /**
+   * Denies a user every live resource, or those of one workspace. For ten seconds, Herald also
+   * refuses new grants for them.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param userId The user's ID.
+   * @param filter Selects a workspace.
+   */
+  async revokeLiveAccess(userId: UserId, filter: LiveFilter = {}, options?: CallOptions): Promise<void> {
+    const target = path`/users/${userId}/live` + search(filterQuery(filter));
+
+    await this.#transport.send({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)});
   }
 
   /**

@@ -6,6 +6,7 @@ export type {
 } from './client.js';
 export type {DiscardSelection} from './discard.js';
 export {HeraldError} from './error.js';
+export type {LiveFilter, LiveOptions} from './live.js';
 export type {NotifyOptions} from './publish.js';
 export type * from './schema.js';
 export type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';

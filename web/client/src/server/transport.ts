@@ -54,6 +54,8 @@ export interface Call<T> extends CallOptions {
   cost?: number;
   /** How long the gateway may hold the response back. */
   waitMs?: number;
+  /** How long all attempts and the waits between them may take. */
+  limitMs?: number;
   /** Throws a HeraldError if a 2xx response is no success. */
   check?: (response: T) => void;
 }
@@ -99,9 +101,10 @@ export class Transport {
     const started = performance.now();
     let budget = this.#options.retryForMs ?? RETRY_MS;
     let maybeDone = false;
+    const deadline = started + (call.limitMs ?? Infinity);
     for (let backoff = 100; ; backoff = Math.min(2 * backoff, 5000)) {
       try {
-        return await this.#attempt(call);
+        return await this.#attempt(call, deadline);
       } catch (error) {
         if (!(error instanceof HeraldError)) throw error;
         // An earlier attempt has deleted it, and its response was lost.
@@ -110,15 +113,16 @@ export class Transport {
         if (!error.retryable || (call.once && maybeDone)) throw error;
         if (error.status === 429) budget = this.#options.retryForMs ?? RATE_LIMITED_RETRY_MS;
         const wait = 1000 * (error.retryAfter ?? 0) + backoff * (1 + Math.random()) / 2;
-        if (performance.now() - started + wait > budget) throw error;
+        if (performance.now() - started + wait > Math.min(budget, deadline - started)) throw error;
         await sleep(wait, call.signal);
         if (call.signal?.aborted) throw cancelled(call.signal, error);
+        if (performance.now() >= deadline) throw error; // the timer was late
       }
     }
   }
 
-  async #attempt<T>(call: Call<T>): Promise<T> {
-    const [response, text] = await this.#exchange(call);
+  async #attempt<T>(call: Call<T>, deadline: number): Promise<T> {
+    const [response, text] = await this.#exchange(call, deadline);
     const json = parseObject(text);
     if (!response.ok || !json) throw failure(response, json, call.cost ?? 0);
     call.check?.(json as T);
@@ -126,12 +130,12 @@ export class Transport {
     return json as T;
   }
 
-  async #exchange<T>({method, path, body, headers, signal, once, waitMs = 0}: Call<T>): Promise<[Response, string]> {
+  async #exchange<T>({method, path, body, headers, signal, once, waitMs = 0}: Call<T>, deadline: number): Promise<[Response, string]> {
     if (signal?.aborted) throw cancelled(signal);
     const {fetch = globalThis.fetch, timeoutMs = 10_000} = this.#options;
     const attempt = new AbortController();
     const abort = () => attempt.abort();
-    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, 2 ** 31 - 1));
+    const timer = setTimeout(abort, Math.min(timeoutMs + waitMs, deadline - performance.now(), 2 ** 31 - 1));
     signal?.addEventListener('abort', abort);
     try {
       const response = await fetch(this.#url + path, {

@@ -2,6 +2,7 @@ export { Herald } from './client.js';
 export type { CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilter, RecallOptions, ResubscribeOptions, Selection, StatsFilter, TimelineFilter, UpdateOptions, } from './client.js';
 export type { DiscardSelection } from './discard.js';
 export { HeraldError } from './error.js';
+export type { LiveFilter, LiveOptions } from './live.js';
 export type { NotifyOptions } from './publish.js';
 export type * from './schema.js';
 export type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';

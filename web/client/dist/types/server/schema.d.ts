@@ -1451,4 +1451,72 @@ export interface Digest {
     /** Up to 50 of the notifications, newest first. */
     notifications: InboxItem[];
 }
+/** A live update of a resource. */
+export interface LiveUpdate {
+    /** Your name for the resource, such as `ticket:17`. */
+    about: string | number | bigint;
+    /** The resource's workspace. The same name in another workspace, or in none, is another resource. */
+    workspace?: string | number | bigint;
+    /** The content: any JSON value of up to 16 KiB. */
+    message: unknown;
+    /**
+     * An integer up to 2^53, such as your row's version. Herald drops the update unless it is higher
+     * than the stored version. An update without one always wins.
+     */
+    version?: number;
+    /** How long Herald keeps the update. The default is an hour, and the maximum is 30 days. */
+    ttl?: Duration;
+}
+/** The result of a live update. */
+export interface LiveUpdateResult {
+    /** Always `true`. */
+    ok: boolean;
+    /** The number of the update that is now stored. Compare it only for equality. */
+    seq: number;
+    /** Whether the update was dropped, because its `version` wasn't higher than the stored one. */
+    stale?: boolean;
+}
+/** A change to who may watch a resource. It needs `allow`, `deny` or both. */
+export interface LiveAccess {
+    /** Your name for the resource, such as `ticket:17`. */
+    about: string | number | bigint;
+    /** The resource's workspace. The same name in another workspace, or in none, is another resource. */
+    workspace?: string | number | bigint;
+    /** The users who may watch the resource. */
+    allow?: readonly UserId[];
+    /** The users who lose access, even if they are in `allow`. They get no new grant for ten seconds. */
+    deny?: readonly UserId[];
+    /**
+     * How long the grants last. The default is an hour, and the maximum is a day. A grant never
+     * shortens an earlier one.
+     */
+    ttl?: Duration;
+    /** Lists the allowed users as viewers while they watch, and shows them the other viewers. */
+    viewers?: boolean;
+}
+/** The result of a change to who may watch a resource. */
+export interface LiveAccessResult {
+    /** Always `true`. */
+    ok: boolean;
+    /** The number of the stored update, or 0 if there is none. Pass it to the page as `since`. */
+    seq: number;
+    /** The users in `allow` who got no grant, because they were denied in the last ten seconds. */
+    refused: string[];
+}
+/** The current state of a live resource. */
+export interface LiveState {
+    /** The number of the stored update, or 0 if there is none. */
+    seq: number;
+    /** The message of the stored update, if there is one. */
+    message?: unknown;
+    /** Who is watching, among the users whose grant has `viewers`. */
+    viewers: LiveViewers;
+}
+/** The viewers of a live resource. */
+export interface LiveViewers {
+    /** The number of viewers. A user counts once for all of their connections. */
+    count: number;
+    /** The IDs of up to 100 of the viewers. */
+    users: string[];
+}
 export {};

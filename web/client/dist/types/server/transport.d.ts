@@ -44,6 +44,8 @@ export interface Call<T> extends CallOptions {
     cost?: number;
     /** How long the gateway may hold the response back. */
     waitMs?: number;
+    /** How long all attempts and the waits between them may take. */
+    limitMs?: number;
     /** Throws a HeraldError if a 2xx response is no success. */
     check?: (response: T) => void;
 }

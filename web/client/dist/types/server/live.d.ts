@@ -1,0 +1,30 @@
+import type { LiveAccess, LiveAccessResult, LiveUpdate, LiveUpdateResult } from './schema.js';
+import type { Name } from './things.js';
+import type { Transport } from './transport.js';
+/** The workspace of a resource, for `getLive` and `deleteLive`. An unknown field is an error. */
+export interface LiveOptions {
+    /**
+     * The resource's workspace, which must match exactly. Leave it out only if the resource has no
+     * workspace.
+     */
+    workspace?: Name;
+}
+/** A selection of resources for `revokeLiveAccess`. An unknown field is an error. */
+export interface LiveFilter {
+    /**
+     * Selects only this workspace's resources. To select all resources, leave it out. An empty string
+     * or an explicit `undefined` is rejected.
+     */
+    workspace?: Name;
+}
+export declare function updateLive(transport: Transport, update: LiveUpdate, signal?: AbortSignal): Promise<LiveUpdateResult>;
+export declare function changeLiveAccess(transport: Transport, access: LiveAccess, signal?: AbortSignal): Promise<LiveAccessResult>;
+/** Returns the query that names one resource. */
+export declare function resourceQuery(about: Name, where: LiveOptions): {
+    about: Name;
+    workspace?: Name;
+};
+/** Returns the query that selects a user's resources. Without a workspace, it selects all. */
+export declare function filterQuery(filter: LiveFilter): {
+    workspace?: Name;
+};
