@@ -9872,7 +9872,7 @@ components:
         Why Herald didn't send the notification to this user:
 
         - `muted`: the user has muted its kind or its resource.
-        - `quiet`: the notification is ephemeral, and the user's quiet hours are in effect.
+        - `quiet`: a node of an older release has skipped an ephemeral notification in quiet hours.
       enum: [muted, quiet]
     SessionData:
       description: The data that your backend has stored in the session.

@@ -52,7 +52,7 @@ const (
 	entry     kind = iota // stored: for live sockets that don't have it
 	ephemeral             // not stored: for sockets that got their hello
 	quiet                 // an entry that was published in quiet hours (quiet.go)
-	hushed                // an ephemeral notification during the user's pause: only for sockets with Quiet
+	hushed                // an ephemeral notification in a pause or in quiet hours: only for sockets with Quiet
 	removal               // an ephemeral recall or state frame, which may be about such an entry
 	reread                // an ephemeral read frame of a repair (read.go)
 	gap                   // live sockets that lack what precedes the message get a gap frame

@@ -112,6 +112,7 @@ type user struct {
 	repairing bool      // guarded by mu: OnGap was called, Repaired not yet
 	overtaken bool      // guarded by mu: a change was announced during the repair, perhaps before what it is about
 	heldBack  bool      // guarded by mu: HoldBack was called, Repair not yet
+	untold    bool      // guarded by mu: missedFrame waits for the end of the pause
 	changes   uint16    // guarded by mu: frames so far that change what clients show; it wraps
 	pause     uint32    // guarded by mu: the number of the Pause that holds the user's frames back, or 0 (pause.go)
 	last      notify.ID // guarded by mu: every live socket has been sent everything up to here

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"herald/internal/notify"
 )
 
 // A node that has lost its subscription may have missed a revocation. Until it has checked a user's credentials again,
@@ -108,6 +110,38 @@ func (h *Hub) unpauseLocked(u *user) {
 
 	if u.fan != nil {
 		h.startFanoutLocked(u)
+	}
+
+	h.tellMissedLocked(u)
+}
+
+var missedFrame = notify.Frame{Event: "missed", JSON: `{"type":"missed"}`}
+
+// TellMissed tells the sockets of these users, nil for all, that they may have missed ephemeral notifications. A paused
+// user is told at the end of the pause, which saves a fanout for each user of the node. TellMissed never blocks.
+func (h *Hub) TellMissed(userIDs []string) {
+	if userIDs == nil {
+		userIDs = slices.Collect(h.UserIDs)
+	}
+
+	for _, userID := range userIDs {
+		h.withUser(userID, func(u *user) {
+			u.untold = true
+			h.tellMissedLocked(u)
+		})
+	}
+}
+
+func (h *Hub) tellMissedLocked(u *user) {
+	if !u.untold || u.pause != 0 {
+		return
+	}
+
+	u.untold = false
+
+	sent := h.sendLocked(nil, u, ephemeral, missedFrame)
+	if !sent { // the fanout is full, and drops ephemeral notifications too
+		u.fan.addLocked(ephemeral, missedFrame)
 	}
 }
 

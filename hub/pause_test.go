@@ -39,6 +39,32 @@ func TestPausedUserGetsEverythingInOrderAfterTheCheck(t *testing.T) {
 	})
 }
 
+func TestMissedFrameWaitsForTheCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHub(t, Options{})
+		ended, endedPipe := connect(t, h, "ana", 0)
+		_, keptPipe := connect(t, h, "ana", 0)
+		_, otherPipe := connect(t, h, "bo", 0)
+
+		h.Pause()
+		h.TellMissed(nil)
+		h.TellMissed(nil)
+		synctest.Wait()
+		expect(t, keptPipe, "hello")
+
+		h.Unpause(10, func(map[string][]*Socket) []string {
+			ended.Close(notify.CloseRevoked, 0)
+			return nil
+		})
+		h.TellMissed([]string{"bo", "absent"})
+		synctest.Wait()
+
+		expect(t, keptPipe, "hello", missedFrame.JSON)
+		expect(t, endedPipe, "hello", "bye 4002 false")
+		expect(t, otherPipe, "hello", missedFrame.JSON, missedFrame.JSON)
+	})
+}
+
 func TestUncheckedUserHoldsNobodyElseBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHub(t, Options{})

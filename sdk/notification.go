@@ -211,7 +211,7 @@ type Receipt struct {
 	Online bool `json:"online,omitzero"`
 
 	// Why the notification wasn't delivered: "muted" if the user has muted its kind or resource, or
-	// "quiet" for an ephemeral notification during quiet hours.
+	// "quiet" if a node of an older release has skipped it in quiet hours.
 	Skipped string `json:"skipped,omitzero"`
 
 	// The ID of a scheduled notification, which you can pass to [Client.CancelScheduled].

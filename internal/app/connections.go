@@ -55,7 +55,7 @@ func (s *connectionSettings) Module(g *Gateway) (module.Module, error) {
 	g.repairer = broker.NewRepairer(g.broker, g.hub)
 	g.answerErasures()
 	m := api.Connections(g.eraseOnNodes)
-	m.Run, m.Close, m.Subscribed = g.repairer.Run, g.hub.Close, g.repairer.All
+	m.Run, m.Close, m.Subscribed = g.repairer.Run, g.hub.Close, g.repairer.Subscribed
 	m.Subscribing = func() { g.hub.HoldBack(nil) }
 	return m, nil
 }

@@ -65,7 +65,7 @@ type Skip uint8
 // internal/recipients.
 const (
 	SkipMuted Skip = 2 // the recipient has muted its kind
-	SkipQuiet Skip = 3 // ephemeral, in quiet hours: it is not stored for later either
+	SkipQuiet Skip = 3 // ephemeral, in quiet hours; only in responses and events that releases up to 0.13.0 have stored
 
 	SkipMutedThing       Skip = 4 // the recipient has muted what it is about
 	SkipMutedInWorkspace Skip = 5 // the recipient has muted its kind in its workspace

@@ -154,7 +154,7 @@ func (c *Choice) MutesThing(l notify.Labels) bool {
 // Mark sets Skip or Quiet of a draft as the publish script would (obey.lua).
 func (c *Choice) Mark(d *notify.Draft) {
 	switch by := c.forbids(d.Labels(), Inbox); {
-	case d.Skip != 0 || d.Ephemeral && d.Quiet:
+	case d.Skip != 0:
 	case by == delivery.InWorkspace:
 		d.Skip = notify.SkipMutedInWorkspace
 	case by != "":
@@ -162,8 +162,6 @@ func (c *Choice) Mark(d *notify.Draft) {
 	case c.MutesThing(d.Labels()):
 		d.Skip = notify.SkipMutedThing
 	case d.Urgency == notify.UrgencyHigh || c.SilentUntil().IsZero():
-	case d.Ephemeral && c.QuietAt(c.now):
-		d.Skip = notify.SkipQuiet
 	default:
 		d.Quiet = true
 	}

@@ -56,10 +56,7 @@ func (p *Preferences) mark(d *notify.Draft, now time.Time) error {
 		return nil
 	}
 	quiet, err := p.QuietHours.include(now)
-	switch {
-	case quiet && d.Ephemeral:
-		d.Skip = notify.SkipQuiet
-	case quiet:
+	if quiet {
 		d.Quiet = true
 	}
 	return err

@@ -1,5 +1,5 @@
 // Package recipients applies the recipients' preferences to notifications: muted kinds are
-// skipped, and in quiet hours nothing is announced. There are two sources. A Store keeps
+// skipped, and in quiet hours the rest is silent. There are two sources. A Store keeps
 // preferences in Redis, where the publish script obeys them. A Directory gets them from the
 // backend; if that fails or is too slow, a notification reaches the inbox anyway: it fails open.
 //
@@ -73,9 +73,9 @@ type Directory struct {
 	o       Options
 	backend *backend
 
-	muted, quiet, skippedQuiet, wanted, failedOpen atomic.Uint64
-	warnings                                       redisx.Throttle
-	discards                                       recent.Map[string, bool] // problems that were logged
+	muted, quiet, wanted, failedOpen atomic.Uint64
+	warnings                         redisx.Throttle
+	discards                         recent.Map[string, bool] // problems that were logged
 }
 
 // New returns a Directory that gets preferences from lookup.
@@ -95,19 +95,18 @@ func New(lookup Lookup, o Options) *Directory {
 	return &Directory{lookup: lookup, o: o, backend: newBackend(), discards: recent.Map[string, bool]{Life: time.Minute, Most: 1000}}
 }
 
-// Stats holds counters of notifications; each counts in exactly one of the five.
+// Stats holds counters of notifications; each counts in exactly one of the four.
 type Stats struct {
-	Muted        uint64 // skipped
-	Quiet        uint64 // stored but not announced
-	SkippedQuiet uint64 // ephemeral, skipped in quiet hours
-	Wanted       uint64 // as published
-	FailedOpen   uint64 // as published, because preferences were not available in time
+	Muted      uint64 // skipped
+	Quiet      uint64 // stored but not announced
+	Wanted     uint64 // as published
+	FailedOpen uint64 // as published, because preferences were not available in time
 }
 
 // Stats returns the counters.
 func (d *Directory) Stats() Stats {
 	return Stats{
-		Muted: d.muted.Load(), Quiet: d.quiet.Load(), SkippedQuiet: d.skippedQuiet.Load(),
+		Muted: d.muted.Load(), Quiet: d.quiet.Load(),
 		Wanted: d.wanted.Load(), FailedOpen: d.failedOpen.Load(),
 	}
 }
@@ -201,9 +200,7 @@ func (d *Directory) mark(draft *notify.Draft, p Preferences, err error) (failedO
 		d.warn(err)
 	case draft.Skip == notify.SkipMuted:
 		d.muted.Add(1)
-	case draft.Skip == notify.SkipQuiet:
-		d.skippedQuiet.Add(1)
-	case draft.Quiet:
+	case draft.Quiet && !draft.Ephemeral:
 		d.quiet.Add(1)
 	default:
 		d.wanted.Add(1)

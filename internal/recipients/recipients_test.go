@@ -113,12 +113,12 @@ func TestMarksDraftsByPreferences(t *testing.T) {
 	for i, want := range []struct {
 		skip  notify.Skip
 		quiet bool
-	}{{notify.SkipMuted, false}, {0, true}, {0, false}, {notify.SkipQuiet, false}, {0, false}, {0, false}, {0, false}} {
+	}{{notify.SkipMuted, false}, {0, true}, {0, false}, {0, true}, {0, false}, {0, false}, {0, false}} {
 		if drafts[i].Skip != want.skip || drafts[i].Quiet != want.quiet {
 			t.Errorf("draft %d: skip %q, quiet %t", i, drafts[i].Skip, drafts[i].Quiet)
 		}
 	}
-	if got, want := d.Stats(), (Stats{Muted: 1, Quiet: 1, SkippedQuiet: 1, Wanted: 3, FailedOpen: 1}); got != want {
+	if got, want := d.Stats(), (Stats{Muted: 1, Quiet: 1, Wanted: 4, FailedOpen: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if n := asked.Load(); n != 3 {

@@ -39,9 +39,9 @@ type Store struct {
 	// first read.
 	Fetch Lookup
 
-	watchers                           *quietWatchers
-	catalogue                          atomic.Pointer[Catalogue]
-	muted, quiet, skippedQuiet, wanted atomic.Uint64
+	watchers             *quietWatchers
+	catalogue            atomic.Pointer[Catalogue]
+	muted, quiet, wanted atomic.Uint64
 }
 
 // NewStore returns a Store without a catalogue. budget limits each round trip. rdb must not retry.
@@ -309,11 +309,7 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 func (s *Store) Decided(d *notify.Draft, id notify.ID, skip notify.Skip, quiet bool) {
 	switch {
 	case skip != d.Skip:
-		if skip.Muted() {
-			s.muted.Add(1)
-		} else {
-			s.skippedQuiet.Add(1)
-		}
+		s.muted.Add(1)
 		s.History.Add(history.Event{What: history.Skipped, UserID: d.UserID, Why: s.WhySkipped(d, skip), Ref: d.Broadcast}.Labelled(d.Labels()))
 	case skip != 0 || d.Quiet:
 	case quiet && !d.Ephemeral:
@@ -326,5 +322,5 @@ func (s *Store) Decided(d *notify.Draft, id notify.ID, skip notify.Skip, quiet b
 
 // Stats returns the counters of Decided.
 func (s *Store) Stats() Stats {
-	return Stats{Muted: s.muted.Load(), Quiet: s.quiet.Load(), SkippedQuiet: s.skippedQuiet.Load(), Wanted: s.wanted.Load()}
+	return Stats{Muted: s.muted.Load(), Quiet: s.quiet.Load(), Wanted: s.wanted.Load()}
 }

@@ -59,10 +59,10 @@ func TestMarkUsesTheClockOfRedis(t *testing.T) {
 	defer rdb.Close()
 	s := NewStore(rdb, redisx.Keyspace{}, time.Minute)
 	s.PutEach(t.Context(), []string{"ana"}, []Document{mustParse(t, `{"quietHours":{"from":"04:05","to":"04:06"}}`)})
-	for at, want := range map[time.Time]notify.Skip{written: notify.SkipQuiet, written.Add(time.Minute): 0} {
+	for at, want := range map[time.Time]bool{written: true, written.Add(time.Minute): false} {
 		server.SetTime(at)
 		drafts := []notify.Draft{{UserID: "bo", Ephemeral: true}, {UserID: "ana", Ephemeral: true}}
-		if err := errors.Join(s.Mark(t.Context(), drafts)...); err != nil || drafts[0].Skip != 0 || drafts[1].Skip != want {
+		if err := errors.Join(s.Mark(t.Context(), drafts)...); err != nil || drafts[0].Quiet || drafts[1].Skip != 0 || drafts[1].Quiet != want {
 			t.Errorf("at %v: %+v, %v", at, drafts, err)
 		}
 	}

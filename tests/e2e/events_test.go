@@ -67,6 +67,8 @@ func (s *eventStream) next() (e event, err error) {
 		name, value, _ := strings.Cut(line, ":")
 		value = strings.TrimPrefix(value, " ")
 		switch {
+		case line == "" && e.name == "missed" && slices.Equal(data, []string{missedFrame}):
+			e, data = event{}, nil
 		case line == "" && len(data) > 0:
 			e.data = strings.Join(data, "\n")
 			return e, checkFrame(e.name, e.data)

@@ -74,11 +74,6 @@ var ways = []struct {
 		connectAs(g.t, g.Gateway, user)
 		return g.publish(user, "")
 	}},
-	{"quiet_hours", "ephemeral-night", func(g lossy, user string) string {
-		g.app.wants(user, quietFrom(-time.Hour))
-		g.publish(user, `,"ephemeral":true`)
-		return now()
-	}},
 	{"expired", "ttl", func(g lossy, user string) string { return g.publish(user, `,"ttl":1`) }},
 	{"trimmed", "many", func(g lossy, user string) string {
 		id := g.publish(user, "")

@@ -208,7 +208,7 @@ func TestQuietHours(t *testing.T) {
 			t.Errorf("announced: %+v", r)
 		}
 	}
-	wantAnswer(t, g, "/notify", `{"userId":"alice","message":1,"ephemeral":true}`, `{"ok":true,"skipped":"quiet"}`)
+	wantAnswer(t, g, "/notify", `{"userId":"alice","message":1,"ephemeral":true}`, `{"ok":true,"nodes":`)
 	if early := alice.alive(t); len(early) > 0 {
 		t.Errorf("announced: %s", early[0].raw)
 	}

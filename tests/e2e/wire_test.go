@@ -270,6 +270,10 @@ func (s *socket) nextWithin(d time.Duration) (message, error) {
 		}
 		switch first {
 		case fin | opText:
+			if string(payload) == missedFrame {
+				continue
+			}
+
 			m := message{raw: string(payload)}
 			err := json.Unmarshal(payload, &m)
 			return m, errors.Join(err, checkFrame(m.Type, m.raw))
@@ -285,6 +289,10 @@ func (s *socket) nextWithin(d time.Duration) (message, error) {
 		}
 	}
 }
+
+// missedFrame follows each interruption of a node's subscription, at no fixed place among the other frames. The clients
+// in this package skip it, and internal/app/missed_test.go tests it.
+const missedFrame = `{"type":"missed"}`
 
 // endOf returns a closed for a connection that ended without a close frame.
 func endOf(err error) error {

@@ -277,7 +277,7 @@ func TestPausedDaysFollowTheTimezonePreference(t *testing.T) {
 	}
 }
 
-func TestEphemeralEventsReachOnlyQuietConnectionsDuringAPause(t *testing.T) {
+func TestEphemeralEventsReachOnlyQuietConnectionsDuringAPauseOrQuietHours(t *testing.T) {
 	for name, cluster := range map[string]bool{"one server": false, "Cluster": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -295,21 +295,29 @@ func TestEphemeralEventsReachOnlyQuietConnectionsDuringAPause(t *testing.T) {
 				t.Error("a new page is not told of the pause:", quiet.hello)
 			}
 
-			for _, to := range []string{`"userId":"ana"`, `"topics":["team"]`, `"everyone":true`} {
-				d.call("POST", "/notify", `{`+to+`,"ephemeral":true,"message":"Please reload"}`)
+			expectSilent := func(when string) {
+				for _, to := range []string{`"userId":"ana"`, `"userIds":["ana","bo"]`, `"topics":["team"]`, `"everyone":true`} {
+					body := d.call("POST", "/notify", `{`+to+`,"ephemeral":true,"message":"Please reload"}`).Body
+					if strings.Contains(string(body), "skipped") {
+						t.Fatalf("%s, %s: %s", when, to, body)
+					}
 
-				if frames := quiet.readUntil("Please reload"); !strings.Contains(frames[len(frames)-1], `"quiet":true`) {
-					t.Errorf("%s: %q", to, frames)
+					if frames := quiet.readUntil("Please reload"); !strings.Contains(frames[len(frames)-1], `"quiet":true`) {
+						t.Errorf("%s, %s: %q", when, to, frames)
+					}
 				}
 			}
 
-			d.prefer(`{"quietHours":{"from":"10:00","to":"20:00","timezone":"UTC"}}`)
-			d.notify(`"ephemeral":true,"message":"Please reload"`)
+			expectSilent("in a pause")
 
-			for _, s := range []*stream{quiet, other} {
-				if frames := fmt.Sprint(s.readAll()); strings.Contains(frames, "Please reload") {
-					t.Error(frames)
-				}
+			d.prefer(`{"quietHours":{"from":"10:00","to":"20:00","timezone":"UTC"}}`)
+			expectSilent("in a pause and quiet hours")
+
+			d.prefer(`{"pausedUntil":null}`)
+			expectSilent("in quiet hours")
+
+			if frames := fmt.Sprint(other.readAll()); strings.Contains(frames, "Please reload") {
+				t.Error(frames)
 			}
 		})
 	}

@@ -31,9 +31,14 @@ func fetching(t *testing.T, preferences string) site.Options {
 func (d deployment) expectQuietPages(want bool) {
 	d.t.Helper()
 
-	body := d.call("POST", "/notify", `{"userId":"ana","ephemeral":true,"message":"Typing"}`).Body
-	if strings.Contains(string(body), `"skipped":"quiet`) != want {
-		d.t.Errorf("an ephemeral event gets %s, but quiet should be %t", body, want)
+	page := openStream(d, "ana", "&quiet=1")
+	defer page.close()
+
+	d.call("POST", "/notify", `{"userId":"ana","ephemeral":true,"message":"Typing"}`)
+
+	frames := page.readUntil("Typing")
+	if event := frames[len(frames)-1]; strings.Contains(event, `"quiet":true`) != want {
+		d.t.Errorf("an ephemeral event arrives as %s, but quiet should be %t", event, want)
 	}
 }
 

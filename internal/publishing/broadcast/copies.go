@@ -59,8 +59,7 @@ func withoutForeign(receipts []broker.Receipt, err error) ([]broker.Receipt, err
 	return receipts, nil
 }
 
-// skipBarred is the reason with which bar skips copies. Preferences give it only to ephemeral notifications,
-// which have no copies.
+// skipBarred is the reason with which bar skips copies. Preferences never give it.
 const skipBarred = notify.SkipQuiet
 
 // wasMuted reports whether a score of a broker.Copy.Key is that of a copy which preferences have ruled out.

@@ -86,7 +86,7 @@ func (b *Broadcasts) deliverEphemeral(ctx context.Context, cork *hub.Cork, paylo
 		return err
 	}
 	frame := notify.Frame{Event: "notification", JSON: string(notify.AppendEphemeral(nil, &r.draft, r.at))}
-	quiet := frame // for users who have paused their notifications
+	quiet := frame // for users in a pause or in quiet hours
 	quiet.JSON = strings.Replace(frame.JSON, fmt.Sprint(r.at, ","), fmt.Sprint(r.at, ",", notify.QuietField), 1)
 
 	drafts := make([]notify.Draft, 0, min(len(users), pageSize))

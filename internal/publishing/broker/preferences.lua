@@ -3,7 +3,7 @@
 
 --#include start.lua recipients/obey.lua
 --#include workspace.lua if WORKSPACES
---#settings HEAD_END RECORD_NAME SKIP_MUTED SKIP_QUIET WORKSPACES NO_WORKSPACES SKIP_MUTED_IN_WORKSPACE
+--#settings HEAD_END RECORD_NAME SKIP_MUTED WORKSPACES NO_WORKSPACES SKIP_MUTED_IN_WORKSPACE
 --#keys preferences if CLUSTERED
 --#fields kind? policy? urgent:bool?
 
@@ -43,8 +43,6 @@ local function applyPreferences(n, state)
   local unwanted, quiet = obey(key, record, n, now)
   if unwanted then
     n.skip = SKIP_MUTED
-  elseif quiet == true and n.ephemeral then
-    n.skip = SKIP_QUIET
   elseif quiet then
     n.quiet = quiet
   end

@@ -37,7 +37,8 @@ func everyRoleObeys(t *testing.T, rdb redis.UniversalClient) {
 			t.Fatalf("%s: %+v, %v", what, receipts, err)
 		}
 		for i, r := range receipts {
-			if r.Skip != want[i] || r.Err != nil || (r.ID == 0) != (r.Skip != 0) {
+			ephemeral := len(receipts) > 1 && i == 2
+			if r.Skip != want[i] || r.Err != nil || (r.ID == 0) != (r.Skip != 0 || ephemeral) {
 				t.Errorf("%s, draft %d: %+v", what, i, r)
 			}
 		}
@@ -60,7 +61,7 @@ func everyRoleObeys(t *testing.T, rdb redis.UniversalClient) {
 	passing.Ephemeral, urgent.Urgency = true, notify.UrgencyHigh
 	several, idem := []notify.Draft{of("cy", "ad"), of("ana", "ads"), passing, urgent, of("bo", "ad"), of("ana", "a")}, Idempotency{Client: "c", Key: "k", Print: "p"}
 	receipts, _, err := b.Publish(ctx, several, idem)
-	expect("several", receipts, err, 0, muted, notify.SkipQuiet, 0, 0, 0)
+	expect("several", receipts, err, 0, muted, 0, 0, 0, 0)
 
 	tickets := b.keys.UserKey("ana", "tickets")
 	rdb.HSet(ctx, tickets, "t", "")
@@ -74,11 +75,11 @@ func everyRoleObeys(t *testing.T, rdb redis.UniversalClient) {
 
 	prefer(t, b, "ana", `{}`)
 	receipts, _, err = b.Publish(ctx, several, idem)
-	expect("replay", receipts, err, 0, muted, notify.SkipQuiet, 0, 0, 0)
+	expect("replay", receipts, err, 0, muted, 0, 0, 0, 0)
 	receipts, err = b.PublishCopies(ctx, []notify.Draft{of("ana", "ad")}, copies)
 	expect("repeated copy", receipts, err, muted)
 	expect("unmuted", publish(t, b, of("ana", "ad")), nil, 0)
-	if got, want := b.Preferences().Stats(), (recipients.Stats{Muted: 4, Quiet: 1, SkippedQuiet: 1, Wanted: 7}); got != want {
+	if got, want := b.Preferences().Stats(), (recipients.Stats{Muted: 4, Quiet: 1, Wanted: 8}); got != want {
 		t.Errorf("counted %+v, want %+v", got, want)
 	}
 

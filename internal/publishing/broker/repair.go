@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"herald/internal/base/retry"
@@ -19,6 +20,7 @@ import (
 type Local interface {
 	pubsub.Users
 	HoldBack(userIDs []string) // delivers nothing newer until Repair
+	TellMissed(userIDs []string)
 	Repair(userID string, newest notify.ID) bool
 	Position(userID string) (last notify.ID, ok bool)
 	Target(userID string) notify.ID
@@ -36,6 +38,8 @@ type Local interface {
 type Repairer struct {
 	b     *Broker
 	local Local
+
+	subscriptions atomic.Uint64 // their number at the last call of Subscribed, which also follows a loss of data
 
 	mu       sync.Mutex
 	waiting  []repairTask         // guarded by mu: what to repair, each user at most once (Local sees to it)
@@ -105,6 +109,17 @@ func (r *Repairer) All() {
 	r.signal()
 }
 
+// Subscribed is All, and tells the open sockets if this node has subscribed again since the last call.
+func (r *Repairer) Subscribed() {
+	count := r.b.bus.SubscriptionStats().Subscriptions
+	before := r.subscriptions.Swap(count)
+	if count > max(before, 1) {
+		r.local.TellMissed(nil)
+	}
+
+	r.All()
+}
+
 // deafSinceLocked notes that changes since t may not have been heard.
 func (r *Repairer) deafSinceLocked(t time.Time) {
 	since := notify.ID(1)
@@ -122,6 +137,7 @@ const missedFor = time.Minute
 // Missed is All for these users; nil means all. They get nothing newer before that.
 func (r *Repairer) Missed(userIDs []string) {
 	r.local.HoldBack(userIDs)
+	r.local.TellMissed(userIDs)
 	if userIDs == nil {
 		r.All()
 		return

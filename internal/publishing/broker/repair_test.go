@@ -26,6 +26,7 @@ type lateLocal struct {
 
 func (l *lateLocal) Connections(string) int            { return 1 }
 func (l *lateLocal) UserIDs(func(string) bool)         {}
+func (l *lateLocal) TellMissed([]string)               {}
 func (l *lateLocal) HoldBack([]string)                 {}
 func (l *lateLocal) Repair(string, notify.ID) bool     { return true }
 func (l *lateLocal) Tell(string, notify.Frame)         {}
@@ -86,6 +87,7 @@ type behind struct {
 }
 
 func (*behind) Connections(string) int                      { return 1 }
+func (*behind) TellMissed([]string)                         {}
 func (*behind) HoldBack([]string)                           {}
 func (*behind) Repair(_ string, newest notify.ID) bool      { return newest > 0 }
 func (*behind) Tell(string, notify.Frame)                   {}

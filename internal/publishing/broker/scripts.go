@@ -112,7 +112,7 @@ func settings(o Options, clustered bool) redisx.Settings {
 	maps.Copy(s, redisx.Settings{
 		"REPLAY": verdictReplay, "MISMATCH": verdictMismatch, "LEFT_OUT": verdictLeftOut, "DENIED": verdictDenied, "FAILED": verdictFailed,
 		"SKIPPED": outcomeSkipped, "UNASKED": unasked, "UNANNOUNCED": unannounced, "QUIETLY": quietly,
-		"SKIP_MUTED": strconv.Itoa(int(notify.SkipMuted)), "SKIP_QUIET": strconv.Itoa(int(notify.SkipQuiet)),
+		"SKIP_MUTED":       strconv.Itoa(int(notify.SkipMuted)),
 		"SKIP_MUTED_THING": strconv.Itoa(int(notify.SkipMutedThing)), "SKIP_MUTED_IN_WORKSPACE": strconv.Itoa(int(notify.SkipMutedInWorkspace)),
 		"EPHEMERAL_HEAD": notify.EphemeralHead, "QUIET_FIELD": notify.QuietField, "QUIET_MARK": pubsub.QuietMark,
 		"URGE_MARK": via.UrgeMark,

@@ -91,7 +91,7 @@ func (n row) Value(name string) string {
 	case "ephemeral":
 		return redisx.Flag(d.Ephemeral)
 	case "skip":
-		if d.Skip == 0 && !(d.Ephemeral && d.Quiet) { // the latter is dropped too, with the reason 0
+		if d.Skip == 0 {
 			return ""
 		}
 		return strconv.Itoa(int(d.Skip))

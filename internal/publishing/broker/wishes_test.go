@@ -25,7 +25,7 @@ func TestQuietAndSkipped(t *testing.T) {
 			{UserID: "a", Message: message, Quiet: true},
 			{UserID: "b", Message: message, Skip: notify.SkipMuted},
 			{UserID: "c", Message: message},
-			{UserID: "d", Message: message, Skip: notify.SkipQuiet, Ephemeral: true},
+			{UserID: "d", Message: message, Quiet: true, Ephemeral: true},
 			{UserID: "a", Message: message},
 		}
 		idem := Idempotency{Client: "c", Key: "k", Print: "p"}
@@ -37,13 +37,13 @@ func TestQuietAndSkipped(t *testing.T) {
 			stored bool
 			nodes  int
 			skip   notify.Skip
-		}{{true, 0, 0}, {false, 0, notify.SkipMuted}, {true, 1, 0}, {false, 0, notify.SkipQuiet}, {true, 1, 0}}
+		}{{true, 0, 0}, {false, 0, notify.SkipMuted}, {true, 1, 0}, {false, 1, 0}, {true, 1, 0}}
 		for i, w := range want {
 			if r := first[i]; (r.ID != 0) != w.stored || r.Nodes != w.nodes || r.Skip != w.skip {
 				t.Errorf("receipt %d: %+v, want %+v", i, r, w)
 			}
 		}
-		for _, channel := range []string{"user:!quiet:a:events", "user:c:events", "user:a:events"} {
+		for _, channel := range []string{"user:!quiet:a:events", "user:c:events", "user:!quiet:d:events", "user:a:events"} {
 			m, err := ear.ReceiveMessage(t.Context())
 			if err != nil || m.Channel != channel {
 				t.Fatalf("announced %v, %v; want %s", m, err, channel)

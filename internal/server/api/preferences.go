@@ -72,7 +72,7 @@ func Preferences(deps PreferencesDeps) module.Module {
 		st := s.Stats()
 		if d != nil {
 			fetched := d.Stats()
-			st.Muted, st.Quiet, st.SkippedQuiet = st.Muted+fetched.Muted, st.Quiet+fetched.Quiet, st.SkippedQuiet+fetched.SkippedQuiet
+			st.Muted, st.Quiet = st.Muted+fetched.Muted, st.Quiet+fetched.Quiet
 			st.Wanted, st.FailedOpen = fetched.Wanted, fetched.FailedOpen
 		}
 		countDecisions(m, st)
@@ -219,6 +219,6 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 
 func countDecisions(m module.Metrics, st recipients.Stats) {
 	module.CountEach(m, metricRecipients, map[string]uint64{
-		"muted": st.Muted, "quiet": st.Quiet, "skipped_quiet": st.SkippedQuiet, "wanted": st.Wanted, "failed_open": st.FailedOpen,
+		"muted": st.Muted, "quiet": st.Quiet, "wanted": st.Wanted, "failed_open": st.FailedOpen,
 	})
 }

@@ -275,7 +275,7 @@ class Receipt(_Receipt, total=False):
     """Whether the user has an open connection."""
     skipped: Literal["muted", "quiet"]
     """Why the notification wasn't delivered: `muted` if the user has muted its kind or resource, or
-    `quiet` for an ephemeral notification during quiet hours.
+    `quiet` if a node of an older release has skipped it in quiet hours.
     """
     scheduled: str
     """The ID of a scheduled notification, which you can pass to `cancel_scheduled`."""

@@ -267,7 +267,7 @@ export interface Receipt {
   online?: boolean;
   /**
    * Why the notification wasn't delivered: `muted` if the user has muted its kind or resource, or
-   * `quiet` for an ephemeral notification during quiet hours.
+   * `quiet` if a node of an older release has skipped it in quiet hours.
    */
   skipped?: 'muted' | 'quiet';
   /** The ID of a scheduled notification, which you can pass to `cancelScheduled`. */
