@@ -102,6 +102,7 @@ info:
     |---|---|
     | Sending a notification to users | One for each recipient. This includes a retry with the same idempotency key, and a request that gets a 409, a 422 or a 429 `backlog_full`. |
     | Sending a broadcast | One. |
+    | A live update or grant | One for the update, or for each user in `allow`. They count toward `HERALD_LIVE_LIMIT`, apart from notifications. A denial costs nothing. |
     | A request to send that is invalid or gets a 429 `rate_limited` | Nothing. |
     | A user lists their inbox, polls or resumes a stream | One extra for every 64 KiB that Herald reads. Each notification counts as its size plus 1 KiB. |
     | `POST /inbox/state` | One extra for every 16 IDs. |
@@ -238,6 +239,10 @@ tags:
       A [workspace](workspaces.md) is a tenant: an organization or team in your app. These routes
       set a workspace's name and branding, and remove users who leave it. They need the scope
       `publish`.
+  - name: Live resources
+    description: |
+      Send [live updates](live.md) of a resource, such as a ticket or a dashboard, to the pages that
+      are watching it, and decide who may watch. These routes need the scope `live`.
   - name: Contacts
     description: |
       A contact is a user's email address, language and time zone. Herald needs it to
@@ -327,6 +332,7 @@ x-tagGroups:
       - Topics
       - Broadcasts
       - Workspaces
+      - Live resources
   - name: 'Backend API: users'
     tags:
       - Contacts
@@ -686,6 +692,7 @@ paths:
         - Preferences, mutes, contact and topic memberships.
         - Push subscriptions, mobile devices and sessions.
         - Timeline, and entries in the list of failures.
+        - Access to live resources.
 
         If you get a 503, retry. After a node has crashed, this route can respond with 503 for up to
         10 seconds.
@@ -1226,7 +1233,7 @@ paths:
         Call this when a user leaves one of your customers' organizations. Herald deletes the user's
         notifications in that workspace, including scheduled ones, and sends none of their pending
         messages. It also deletes their mutes and preferences for the workspace, but keeps their
-        unsubscribes.
+        unsubscribes. The user also loses access to the workspace's live resources.
 
         If you get a 503, retry to finish the removal.
       security:
@@ -1892,6 +1899,255 @@ paths:
         - $ref: '#/components/parameters/ThingWorkspace'
       responses:
         '200': { $ref: '#/components/responses/Unmuted' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /live:
+    post:
+      operationId: updateLive
+      tags: [Live resources]
+      summary: Publish a live update
+      description: |
+        Stores a resource's newest update, and sends it to the pages that are watching the resource.
+        An update is not a notification: it has no history, badge, toast or fallback, and no
+        preference applies to it.
+
+        If the outcome of a request is unknown, repeat it only if it has a `version`. Otherwise the
+        retry could replace a newer update.
+      security:
+        - apiKey: [live]
+        - jwt: [live]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [about, message]
+              properties:
+                about: { $ref: '#/components/schemas/LiveAbout' }
+                workspace: { $ref: '#/components/schemas/LiveWorkspace' }
+                message: { $ref: '#/components/schemas/LiveMessage' }
+                version:
+                  description: |
+                    Your own number for this update, such as a row's version. Herald drops the
+                    update unless this is higher than the stored version, which it forgets when the
+                    stored update expires. An update without a version always wins, and keeps the
+                    stored version.
+                  type: [integer, 'null']
+                  format: int64
+                  maximum: 9007199254740992
+                ttl:
+                  description: |
+                    How long Herald keeps the update, in seconds or as a
+                    [duration](#section/Data-formats/Durations). The default is an hour, and the
+                    maximum is 30 days. Pages get no frame when it ends.
+                  type: [integer, string, 'null']
+                  minimum: 1
+                  maximum: 2592000
+            examples:
+              example:
+                value: { about: 'ticket:17', message: { status: closed } }
+      responses:
+        '200':
+          description: The update is stored, unless it is `stale`.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ok, seq]
+                properties:
+                  ok: { const: true }
+                  seq: { $ref: '#/components/schemas/LiveSeq' }
+                  stale:
+                    const: true
+                    description: |
+                      Present if the update was dropped, because its `version` wasn't higher than
+                      the stored one. `seq` is then that of the stored update.
+                  warnings: { $ref: '#/components/schemas/Warnings' }
+              examples:
+                example:
+                  value: { ok: true, seq: 1764000000017123 }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/LiveLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    get:
+      operationId: getLive
+      tags: [Live resources]
+      summary: Get a resource's update and viewers
+      description: Returns a resource's stored update, and the users who are viewing the resource.
+      security:
+        - apiKey: [live]
+        - jwt: [live]
+      parameters:
+        - $ref: '#/components/parameters/LiveResource'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200':
+          description: The resource's current state.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [seq, viewers]
+                properties:
+                  seq: { $ref: '#/components/schemas/LiveSeq' }
+                  message:
+                    $ref: '#/components/schemas/LiveMessage'
+                    description: The stored update's message. It is absent if nothing is stored.
+                  viewers:
+                    description: Who is watching, among the users whose grant has `viewers`.
+                    type: object
+                    required: [count, users]
+                    properties:
+                      count: { $ref: '#/components/schemas/ViewerCount' }
+                      users: { $ref: '#/components/schemas/ViewerIds' }
+              examples:
+                example:
+                  value: { seq: 0, viewers: { count: 0, users: [] } }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    delete:
+      operationId: deleteLive
+      tags: [Live resources]
+      summary: Delete a live resource
+      description: |
+        Removes a resource's update, and denies all users. For ten seconds, Herald also refuses new
+        grants for the resource. If you get a 503, retry.
+      security:
+        - apiKey: [live]
+        - jwt: [live]
+      parameters:
+        - $ref: '#/components/parameters/LiveResource'
+        - $ref: '#/components/parameters/ThingWorkspace'
+      responses:
+        '200': { $ref: '#/components/responses/LiveDenied' }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /live/access:
+    post:
+      operationId: changeLiveAccess
+      tags: [Live resources]
+      summary: Allow or deny users
+      description: |
+        Grants users access to a resource's updates, or withdraws it. Allow a user when you serve
+        the page, before you read the page's data. `allow` and `deny` can have up to 1,000 IDs
+        together.
+
+        No update that you publish after a denial has returned reaches that user. For ten seconds,
+        Herald also refuses new grants for them, so that a page request that was already under way
+        can't undo the denial. For the same reason, repeat a request with `allow` for at most five
+        seconds.
+
+        A request with only `deny` is safe to repeat, and is never rejected for a rate limit or a
+        full Redis. If a request with both lists gets a 429 or 503, its denial may have taken
+        effect. To be sure, send the denial alone.
+      security:
+        - apiKey: [live]
+        - jwt: [live]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [about]
+              properties:
+                about: { $ref: '#/components/schemas/LiveAbout' }
+                workspace: { $ref: '#/components/schemas/LiveWorkspace' }
+                allow:
+                  type: [array, 'null']
+                  maxItems: 1000
+                  items: { $ref: '#/components/schemas/GivenUserId' }
+                  description: The IDs of the users who may watch the resource.
+                deny:
+                  type: [array, 'null']
+                  maxItems: 1000
+                  items: { $ref: '#/components/schemas/GivenUserId' }
+                  description: The IDs of the users who lose access, even if they are in `allow`.
+                ttl:
+                  description: |
+                    How long the grants last, in seconds or as a
+                    [duration](#section/Data-formats/Durations). The default is an hour, and the
+                    maximum is a day. A grant never shortens an earlier one.
+                  type: [integer, string, 'null']
+                  minimum: 1
+                  maximum: 86400
+                viewers:
+                  description: |
+                    Set this to `true` to list the allowed users as viewers while they watch, and to
+                    show them the other viewers. A user's latest grant decides this.
+                  type: [boolean, 'null']
+            examples:
+              example:
+                value: { about: 'ticket:17', allow: ['42'], viewers: true }
+      responses:
+        '200':
+          description: The access is changed.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ok, seq, refused]
+                properties:
+                  ok: { const: true }
+                  seq: { $ref: '#/components/schemas/LiveSeq' }
+                  refused:
+                    type: array
+                    items: { $ref: '#/components/schemas/UserId' }
+                    description: |
+                      The users in `allow` who got no grant, because they were denied in the last
+                      ten seconds.
+                  warnings: { $ref: '#/components/schemas/Warnings' }
+              examples:
+                example:
+                  value: { ok: true, seq: 0, refused: [] }
+        '400': { $ref: '#/components/responses/BadRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/InsufficientScope' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/LiveLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /users/{user}/live:
+    parameters:
+      - $ref: '#/components/parameters/User'
+    delete:
+      operationId: revokeLiveAccess
+      tags: [Live resources]
+      summary: Deny a user every resource
+      description: |
+        Ends all of a user's grants, for example when their role changes. For ten seconds, Herald
+        also refuses new grants for the user. If you get a 503, retry.
+      security:
+        - apiKey: [live]
+        - jwt: [live]
+      parameters:
+        - name: workspace
+          in: query
+          description: |
+            Denies only the resources of this workspace. If you leave it out, the request applies to
+            all resources, in every workspace.
+          schema: { type: string, minLength: 1 }
+      responses:
+        '200': { $ref: '#/components/responses/LiveDenied' }
         '400': { $ref: '#/components/responses/BadRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/InsufficientScope' }
@@ -4599,6 +4855,54 @@ paths:
         '429': { $ref: '#/components/responses/RateLimited' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
+    post:
+      operationId: watchWithEvents
+      tags: [Streams]
+      summary: Watch resources with server-sent events
+      description: |
+        Opens the same stream as `GET /events`, which also
+        [watches the live resources](protocol.md#watch-live-resources) in the body. To change the
+        set, or to have the grants checked again, open a new stream and then close the old one.
+
+        The request counts toward the user's request limit, and not toward their connect limit.
+      security:
+        - jwt: []
+        - session: []
+        - tokenInUrl: []
+        - ticketInUrl: []
+      parameters:
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Quiet'
+        - $ref: '#/components/parameters/LastEventId'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/Watches' }
+            examples:
+              resumed:
+                value: { watch: [{ about: 'ticket:17' }] }
+      responses:
+        '200':
+          description: The event stream. It lasts until the connection closes.
+          content:
+            text/event-stream:
+              schema: { type: string }
+              examples:
+                resumed:
+                  value: |
+                    event: live
+                    data: {"type":"live","about":"ticket:17","denied":true}
+        '204':
+          description: The session was revoked while the client was connecting.
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /poll:
     get:
@@ -4699,6 +5003,70 @@ paths:
         '400': { $ref: '#/components/responses/BadBrowserRequest' }
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '429': { $ref: '#/components/responses/RateLimited' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    post:
+      operationId: watchWithPoll
+      tags: [Streams]
+      summary: Poll and watch resources
+      description: |
+        Works like `GET /poll`, and also
+        [watches the live resources](protocol.md#watch-live-resources) in the body. Set `answered`
+        for each resource whose state you already have, or the poll responds at once.
+      security:
+        - jwt: []
+        - session: []
+        - tokenInUrl: []
+        - ticketInUrl: []
+      parameters:
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Quiet'
+        - $ref: '#/components/parameters/Changed'
+        - name: wait
+          in: query
+          description: How long to wait for a frame, as for `GET /poll`.
+          schema: { type: [integer, string], minimum: 0, maximum: 25, default: 25 }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/Watches' }
+            examples:
+              denied:
+                value: { watch: [{ about: 'ticket:17' }] }
+      responses:
+        '200':
+          description: The first frames that arrived.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [frames]
+                properties:
+                  frames:
+                    description: The frames, in order.
+                    type: array
+                    items: { $ref: '#/components/schemas/Frame' }
+                  last:
+                    description: |
+                      Pass this as `since` in the next poll. It is absent if the poll was rejected.
+                    $ref: '#/components/schemas/Id'
+                  hello: { $ref: '#/components/schemas/HelloFrame' }
+              examples:
+                denied:
+                  summary: A user without a grant
+                  value:
+                    frames:
+                      - { type: live, about: 'ticket:17', denied: true }
+                    last: 1764000000018
+        '204':
+          description: No frame arrived before `wait` ended.
+        '400': { $ref: '#/components/responses/BadBrowserRequest' }
+        '401': { $ref: '#/components/responses/Unauthorized' }
+        '403': { $ref: '#/components/responses/ForeignOrigin' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '415': { $ref: '#/components/responses/NotJSON' }
         '429': { $ref: '#/components/responses/RateLimited' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
@@ -7119,6 +7487,13 @@ components:
         The workspace that the resource belongs to, which must match exactly. If you leave it out,
         the request applies only to the resource that has no workspace.
       schema: { type: string }
+    LiveResource:
+      name: about
+      in: query
+      required: true
+      description: The resource's name, such as `ticket:17`. It can have at most 128 bytes.
+      schema: { type: string, minLength: 1 }
+      example: 'ticket:404'
     MutedThing:
       name: about
       in: path
@@ -7486,6 +7861,19 @@ components:
             archived:
               summary: After archiving a notification
               value: { read: 0, unread: 1, unseen: 1 }
+    LiveDenied:
+      description: No update that you publish from now on reaches the denied users.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [ok]
+            properties:
+              ok: { const: true }
+              warnings: { $ref: '#/components/schemas/Warnings' }
+          examples:
+            denied:
+              value: { ok: true }
     Revoked:
       description: The number of sessions that were revoked.
       content:
@@ -7730,6 +8118,7 @@ components:
         | The body of a user's request to any other route | 64 KiB |
         | The body of a request without valid credentials | 64 KiB |
         | One message | 64 KiB |
+        | The message of a live update | 16 KiB |
         | The size of the messages multiplied by their recipients | 8 MiB |
       content:
         application/problem+json:
@@ -7810,6 +8199,21 @@ components:
                 detail: too many requests (HERALD_PUBLISH_LIMIT is 1/1h)
                 error: rate_limited
                 retryAfter: 60
+    LiveLimited:
+      x-summary: The request is over a limit.
+      description: |
+        - `rate_limited`: the API key is over `HERALD_LIVE_LIMIT`.
+        - `backlog_full`: the resource is new, and live data already takes a tenth of Redis's
+          `maxmemory`.
+      headers:
+        Retry-After:
+          description: |
+            The number of seconds to wait before you retry. It is absent if the request allows more
+            users than the whole limit admits.
+          schema: { type: integer, minimum: 1 }
+      content:
+        application/problem+json:
+          schema: { $ref: '#/components/schemas/Problem' }
     Unavailable:
       x-summary: Herald can't handle the request right now. Retry it.
       description: |
@@ -10128,6 +10532,68 @@ components:
         muted: { type: boolean, description: Whether the resource is now muted. }
         warnings: { $ref: '#/components/schemas/Warnings' }
 
+    LiveAbout:
+      description: |
+        Your name for the resource, such as `ticket:17`. It can have at most 128 bytes, and an
+        integer is treated as a string of its digits.
+      type: [string, integer]
+      minimum: 0
+      minLength: 1
+      maxLength: 128
+    LiveWorkspace:
+      description: |
+        The resource's workspace. The same name in another workspace, or in none, is another
+        resource.
+      type: [string, integer, 'null']
+      minimum: 0
+      minLength: 1
+      maxLength: 128
+    LiveMessage:
+      description: The content of a live update. It can be any JSON value of up to 16 KiB.
+    LiveSeq:
+      description: |
+        The number of the resource's stored update, or 0 while nothing is stored. Compare it only
+        for equality, because a failover of Redis can take it back.
+      type: integer
+      format: int64
+      minimum: 0
+    ViewerCount:
+      description: The number of viewers. A user counts once for all of their connections.
+      type: integer
+      minimum: 0
+    ViewerIds:
+      description: The IDs of up to 100 of the viewers.
+      type: array
+      maxItems: 100
+      items: { $ref: '#/components/schemas/UserId' }
+    Watches:
+      description: The live resources that a stream or a poll watches.
+      type: object
+      required: [watch]
+      properties:
+        watch:
+          description: The resources. Each is answered like a `watch` frame.
+          type: array
+          maxItems: 50
+          items:
+            type: object
+            required: [about]
+            properties:
+              about: { $ref: '#/components/schemas/LiveAbout' }
+              workspace: { $ref: '#/components/schemas/LiveWorkspace' }
+              seq:
+                $ref: '#/components/schemas/LiveSeq'
+                description: The `seq` of the update that the client has.
+              answered:
+                type: boolean
+                description: |
+                  Set this to `true` if the client already has the answer. It then gets only a newer
+                  update, a denial or a change of the viewers. Leave it out after a failed request,
+                  and after renewing the grant.
+              viewers:
+                type: integer
+                format: int64
+                description: In a poll, the `digest` of the last `viewers` frame.
     Frame:
       description: One message that the gateway sends on a stream.
       discriminator:
@@ -10144,6 +10610,9 @@ components:
           preferences: '#/components/schemas/PreferencesFrame'
           workspace: '#/components/schemas/WorkspaceFrame'
           mute: '#/components/schemas/MuteFrame'
+          live: '#/components/schemas/LiveFrame'
+          viewers: '#/components/schemas/ViewersFrame'
+          missed: '#/components/schemas/MissedFrame'
           bye: '#/components/schemas/ByeFrame'
           ticket: '#/components/schemas/TicketFrame'
           pong: '#/components/schemas/PongFrame'
@@ -10159,6 +10628,9 @@ components:
         - $ref: '#/components/schemas/PreferencesFrame'
         - $ref: '#/components/schemas/WorkspaceFrame'
         - $ref: '#/components/schemas/MuteFrame'
+        - $ref: '#/components/schemas/LiveFrame'
+        - $ref: '#/components/schemas/ViewersFrame'
+        - $ref: '#/components/schemas/MissedFrame'
         - $ref: '#/components/schemas/ByeFrame'
         - $ref: '#/components/schemas/TicketFrame'
         - $ref: '#/components/schemas/PongFrame'
@@ -10196,8 +10668,8 @@ components:
           description: When the user's pause ends, as an RFC 3339 time. It is absent without a pause.
         features:
           description: |
-            The optional fields that this node accepts in a client's frames: `ack.after` and
-            `ack.hidden`.
+            What this node accepts from a client: `ack.after` and `ack.hidden` are optional fields
+            of an ack, and `live` means that the client can watch live resources.
           type: array
           items: { type: string }
         ping: { type: integer, description: The number of seconds between the gateway's pings. }
@@ -10464,6 +10936,62 @@ components:
           type: string
           description: The workspace that the resource belongs to, if it has one.
         muted: { type: boolean, description: Whether the resource is now muted. }
+    LiveFrame:
+      description: |
+        The answer to a `watch`, a later update of the resource, or the end of the user's access.
+      type: object
+      required: [type, about]
+      properties:
+        type: { const: live }
+        about: { type: string, description: "The resource's name, such as `ticket:17`." }
+        workspace:
+          type: string
+          description: The workspace that the resource belongs to, if it has one.
+        seq: { $ref: '#/components/schemas/LiveSeq' }
+        prev:
+          $ref: '#/components/schemas/LiveSeq'
+          description: The `seq` of the update before this one, or 0.
+        message:
+          $ref: '#/components/schemas/LiveMessage'
+          description: |
+            The update's message. It is absent if nothing is stored, and may be absent if the client
+            has this `seq`.
+        expiresIn:
+          type: integer
+          format: int64
+          description: In the answer to a `watch`, the milliseconds until the grant ends.
+        denied:
+          const: true
+          description: Present if the user has no access. The watch has then ended.
+        retryIn:
+          type: integer
+          format: int64
+          description: With `denied`, the milliseconds for which Herald still refuses new grants.
+    ViewersFrame:
+      description: |
+        The viewers of a live resource. Only users whose grant has `viewers` get this frame.
+      type: object
+      required: [type, about, count, users]
+      properties:
+        type: { const: viewers }
+        about: { type: string, description: "The resource's name, such as `ticket:17`." }
+        workspace:
+          type: string
+          description: The workspace that the resource belongs to, if it has one.
+        count: { $ref: '#/components/schemas/ViewerCount' }
+        users: { $ref: '#/components/schemas/ViewerIds' }
+        digest:
+          type: integer
+          format: int64
+          description: Only in a poll. Pass this as the resource's `viewers` in the next poll.
+    MissedFrame:
+      description: |
+        The node had lost its subscription to Redis, so the connection may have missed ephemeral
+        notifications.
+      type: object
+      required: [type]
+      properties:
+        type: { const: missed }
     ByeFrame:
       description: |
         The gateway is about to close the connection. The range that `code` is in tells the client
@@ -10493,12 +11021,16 @@ components:
       properties:
         type: { const: pong }
     ErrorFrame:
-      description: The reply to an invalid frame from the client. It is only sent on a WebSocket.
+      description: |
+        The reply to an invalid frame from the client, or to a `watch` beyond the limit of 50. It is
+        only sent on a WebSocket.
       type: object
       required: [type, error]
       properties:
         type: { const: error }
         error: { type: string, description: What is wrong with the client's frame. }
+        about: { type: string, description: The resource of a `watch` that was rejected. }
+        workspace: { type: string, description: "That resource's workspace, if it has one." }
 
     SickShards:
       description: The shards of a Redis Cluster that currently can't serve their users.

@@ -19,8 +19,9 @@
 // limit doesn't end an attempt that has already started.
 //
 // A few calls would take effect twice if they were repeated: [Client.CreateSession],
-// [Client.ResendNotification], [Client.ResendAndLiftSuppression], and [Client.DiscardMessages]
-// without Before. The client retries them only after a 429, or if it couldn't connect.
+// [Client.ResendNotification], [Client.ResendAndLiftSuppression], [Client.DiscardMessages]
+// without Before, and [Client.UpdateLive] without Version. The client retries them only after a
+// 429, or if it couldn't connect.
 //
 // # Large requests
 //

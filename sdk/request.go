@@ -39,7 +39,8 @@ type request struct {
 	cost   int           // of the publish limit
 	wait   time.Duration // how long the gateway may hold the response back
 
-	alwaysFound bool // the route never responds with 404, so that comes from a node that lacks it
+	alwaysFound bool      // the route never responds with 404, so that comes from a node that lacks it
+	deadline    time.Time // ends all attempts with a retryable error, unless it is zero
 }
 
 // call sends a request with an optional body, and decodes the response.
@@ -139,7 +140,7 @@ func (c *Client) send(ctx context.Context, r request, accept func(body []byte) *
 		}
 		wait := err.RetryAfter + delays.NextBackOff()
 		deadline, bounded := ctx.Deadline()
-		if wait > budget-time.Since(started) || (bounded && wait > time.Until(deadline)) {
+		if wait > r.timeLeft(budget-time.Since(started)) || (bounded && wait > time.Until(deadline)) {
 			return err
 		}
 
@@ -170,7 +171,7 @@ func (c *Client) attempt(ctx context.Context, r request) ([]byte, *Error) {
 }
 
 func (c *Client) exchange(ctx context.Context, r request) (*http.Response, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout+r.wait)
+	ctx, cancel := context.WithTimeout(ctx, r.timeLeft(c.timeout+r.wait))
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, r.method, c.url+r.target(), bytes.NewReader(r.body))
 	if err != nil {
@@ -188,6 +189,15 @@ func (c *Client) exchange(ctx context.Context, r request) (*http.Response, []byt
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	return response, body, err
+}
+
+// timeLeft shortens limit so that it ends by the request's deadline.
+func (r request) timeLeft(limit time.Duration) time.Duration {
+	if r.deadline.IsZero() {
+		return limit
+	}
+
+	return min(limit, time.Until(r.deadline))
 }
 
 func (r request) target() string {

@@ -22,6 +22,8 @@ var sections = []section{
 		"listInbox countInbox markRead markNotifications"},
 	{"Check delivery and presence", "[receipts](../receipts.md)",
 		"getNotification getPresence queryPresence"},
+	{"Update live pages", "[live resources](../live.md)",
+		"updateLive changeLiveAccess getLive deleteLive revokeLiveAccess"},
 	{"Manage topics", "[topics](../topics.md)",
 		"addMembers removeMembers changeMembers listMembers listTopics deleteTopic deleteTopicAndSendPending"},
 	{"Manage broadcasts", "[announcements and broadcasts](../announcements.md)",

@@ -20,6 +20,7 @@ func everyRoute(s *scene) {
 	recallRoutes(s, user+"-recalls")
 	emailRoutes(s, user+"-email")
 	thingRoutes(s, user+"-things")
+	liveRoutes(s, user+"-live")
 	workspaceRoutes(s, user+"-workspaces")
 	scheduleRoutes(s, user+"-schedules")
 	deviceRoutes(s, user)

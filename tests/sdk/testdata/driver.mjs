@@ -9,6 +9,7 @@ const functions = {userToken, verifyWebhook};
 const withFilter = [
   'listInbox', 'countInbox', 'getTimeline', 'getFailures', 'recallAbout', 'recallAboutForUser', 'updateAbout', 'mute', 'unmute', 'listMutes',
   'getPreferenceOptions', 'leaveWorkspace', 'resubscribe', 'getKindStats', 'discardMessages', 'cancelScheduledByKey',
+  'getLive', 'deleteLive', 'revokeLiveAccess',
 ];
 const running = new Map();
 

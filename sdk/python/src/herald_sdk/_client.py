@@ -17,6 +17,7 @@ from ._error import HeraldError
 from ._filters import check_fields, with_kind
 from ._ids import id_text
 from ._json import encode, is_text
+from ._live import change_access, required_name, resource_query
 from ._publish import join, join_batch, publish
 from ._transport import Call, Transport
 from .schema import Notification, Receipt, UserId
@@ -38,8 +39,9 @@ class Herald:
     `idempotency_in_progress`.
 
     A few calls would take effect twice if they were repeated: `create_session`,
-    `resend_notification`, `resend_and_lift_suppression`, and `discard_messages` without `before`.
-    The client retries them only after a 429, or if it couldn't connect.
+    `resend_notification`, `resend_and_lift_suppression`, `discard_messages` without `before`, and
+    `update_live` without a `version`. The client retries them only after a 429, or if it couldn't
+    connect.
 
     Long lists of users are split into several requests. The client sends them in order, and stops
     at the first one that fails.
@@ -729,6 +731,102 @@ class Herald:
         path = _path("users", user_id, "inbox", "mutes")
         for page in self._pages(path, workspace=workspace, about=about, limit=100):
             yield from page["mutes"]
+
+    def update_live(self, update: schema.LiveUpdate) -> schema.LiveUpdateResult:
+        """Stores a resource's live update, and sends it to the pages that are watching the
+        resource.
+
+        Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request
+        that may have reached the gateway, because the retry could replace a newer update.
+
+        The API key needs the scope `live`.
+
+        Args:
+            update: The resource and its new message.
+
+        Returns:
+            The update's `seq`. A retry reports `stale` if an earlier attempt stored the update.
+
+        Example:
+            herald.update_live(
+                {"about": "ticket:17", "message": {"status": "closed"}, "version": 8}
+            )
+        """
+        call = Call("POST", "/live", encode(update), once=update.get("version") is None)
+
+        return cast(schema.LiveUpdateResult, self._transport.send(call))
+
+    def change_live_access(self, access: schema.LiveAccess) -> schema.LiveAccessResult:
+        """Allows users to watch a resource, or denies them.
+
+        Allow a user when you serve the page, before you read the page's data. A call with `allow`
+        gives up after five seconds, because a late grant could undo a denial. If it also has
+        `deny`, the SDK then sends the denial alone, with the usual retries, before the call fails.
+
+        The API key needs the scope `live`.
+
+        Args:
+            access: The resource, and up to 1,000 users in all.
+
+        Returns:
+            The resource's current `seq`, and the users whose grants were refused.
+
+        Example:
+            grant = herald.change_live_access(
+                {"about": "ticket:17", "allow": ["ana"], "viewers": True}
+            )
+            print(grant["seq"])
+        """
+        return cast(schema.LiveAccessResult, change_access(self._transport, access))
+
+    def get_live(self, about: str | int, *, workspace: str | int | None = None) -> schema.LiveState:
+        """Gets a resource's live update and its viewers.
+
+        The API key needs the scope `live`.
+
+        Args:
+            about: Your name for the resource, such as `ticket:17`.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+
+        Returns:
+            The current state, whose `seq` is 0 if no update is stored.
+        """
+        path = "/live" + _search(resource_query(about, workspace))
+
+        return cast(schema.LiveState, self._send("GET", path))
+
+    def delete_live(self, about: str | int, *, workspace: str | int | None = None) -> None:
+        """Deletes a resource's live update, and denies all users. For ten seconds, Herald also
+        refuses new grants for the resource.
+
+        The API key needs the scope `live`.
+
+        Args:
+            about: Your name for the resource, such as `ticket:17`.
+            workspace: The resource's workspace, which must match exactly. Leave it out only if the
+                resource has no workspace.
+        """
+        path = "/live" + _search(resource_query(about, workspace))
+
+        self._transport.send(Call("DELETE", path, always_found=True))
+
+    def revoke_live_access(self, user_id: UserId, *, workspace: str | int = OMITTED) -> None:
+        """Denies a user every live resource, or those of one workspace. For ten seconds, Herald
+        also refuses new grants for them.
+
+        The API key needs the scope `live`.
+
+        Args:
+            user_id: The user's ID.
+            workspace: Selects only this workspace's resources. To select all resources, leave it
+                out. An empty string or `None` is rejected.
+        """
+        path = _path("users", user_id, "live")
+        if workspace is not OMITTED:
+            path += _search({"workspace": required_name("workspace", workspace)})
+
+        self._transport.send(Call("DELETE", path, always_found=True))
 
     def list_scheduled(self, user_id: UserId) -> Iterator[schema.ScheduledNotification]:
         """Lists a user's scheduled notifications.

@@ -10,7 +10,8 @@ from typing import Any
 from uuid import UUID
 
 _ID_FIELDS = (
-    "userId userIds except topics add remove workspace about ref collapseKey scheduleKey group"
+    "userId userIds except topics add remove allow deny workspace about ref collapseKey "
+    "scheduleKey group"
 ).split()
 _MAX_INTEGER_ID = 1 << 53
 

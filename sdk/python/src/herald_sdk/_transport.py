@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import ipaddress
+import math
 import random
 import re
 import socket
@@ -41,6 +42,8 @@ class Call:
     """Raises a HeraldError if a 2xx response is no success."""
     always_found: bool = False
     """The route never responds with 404, so that comes from a node that lacks it."""
+    limit: float = math.inf
+    """How long all attempts and the waits between them may take, in seconds."""
 
 
 class Transport:
@@ -91,9 +94,10 @@ class Transport:
         backoff = 0.1
         maybe_done = False
         last = ""
+        left = call.limit
         while not self._cancel.is_set():
             try:
-                return self._attempt(call)
+                return self._attempt(call, min(self._timeout + call.wait, left))
             except HeraldError as error:
                 deletes_one = call.method == "DELETE" and not call.always_found
                 if maybe_done and deletes_one and error.code == "not_found":
@@ -104,22 +108,25 @@ class Transport:
                 elif error.status == 429:
                     budget = _RATE_LIMITED_RETRY_SECONDS
                 wait = (error.retry_after or 0) + random.uniform(backoff / 2, backoff)
-                too_late = time.monotonic() - started + wait > budget
+                too_late = time.monotonic() - started + wait > min(budget, call.limit)
                 if not error.retryable or (call.once and maybe_done) or too_late:
                     raise
                 last = f" after {error}"
-            self._cancel.wait(wait)
+                self._cancel.wait(wait)
+                left = started + call.limit - time.monotonic()
+                if left <= 0:  # the wait ended late
+                    raise
             backoff = min(2 * backoff, 5)
         raise HeraldError("cancelled", f"the call was cancelled{last}")
 
-    def _attempt(self, call: Call) -> Any:
+    def _attempt(self, call: Call, timeout: float) -> Any:
         headers = {"Authorization": f"Bearer {self._api_key}", **call.headers}
         if call.body is not None:
             headers["Content-Type"] = "application/json"
         url = self._url + call.path
         request = urllib.request.Request(url, call.body, headers, method=call.method)
         try:
-            with self._opener.open(request, timeout=self._timeout + call.wait) as response:
+            with self._opener.open(request, timeout=timeout) as response:
                 delimited = response.length is not None or response.chunked
                 body = response.read()
             if not body and not delimited:  # http.client takes a cut for the end of the headers

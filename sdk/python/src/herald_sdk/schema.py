@@ -1613,3 +1613,97 @@ class WebhookEvent(TypedDict):
     """When the event happened, in RFC 3339 format."""
     data: WebhookData
     """The event's details."""
+
+
+class _LiveResource(TypedDict):
+    about: Union[str, int]
+    """Your name for the resource, such as `ticket:17`."""
+
+
+class _LiveUpdate(_LiveResource):
+    message: Any
+    """The content: any JSON value of up to 16 KiB."""
+
+
+class LiveUpdate(_LiveUpdate, total=False):
+    """A live update of a resource."""
+
+    workspace: Union[str, int]
+    """The resource's workspace. The same name in another workspace, or in none, is another
+    resource.
+    """
+    version: int
+    """An integer up to 2^53, such as your row's version. Herald drops the update unless it is
+    higher than the stored version. An update without one always wins.
+    """
+    ttl: Duration
+    """How long Herald keeps the update. The default is an hour, and the maximum is 30 days."""
+
+
+class _LiveUpdateResult(TypedDict):
+    ok: bool
+    """Always `True`."""
+    seq: int
+    """The number of the update that is now stored. Compare it only for equality."""
+
+
+class LiveUpdateResult(_LiveUpdateResult, total=False):
+    """The result of a live update."""
+
+    stale: bool
+    """Whether the update was dropped, because its `version` wasn't higher than the stored one."""
+
+
+class LiveAccess(_LiveResource, total=False):
+    """A change to who may watch a resource. It needs `allow`, `deny` or both."""
+
+    workspace: Union[str, int]
+    """The resource's workspace. The same name in another workspace, or in none, is another
+    resource.
+    """
+    allow: Iterable[UserId]
+    """The users who may watch the resource."""
+    deny: Iterable[UserId]
+    """The users who lose access, even if they are in `allow`. They get no new grant for ten
+    seconds.
+    """
+    ttl: Duration
+    """How long the grants last. The default is an hour, and the maximum is a day. A grant never
+    shortens an earlier one.
+    """
+    viewers: bool
+    """Lists the allowed users as viewers while they watch, and shows them the other viewers."""
+
+
+class LiveAccessResult(TypedDict):
+    """The result of a change to who may watch a resource."""
+
+    ok: bool
+    """Always `True`."""
+    seq: int
+    """The number of the stored update, or 0 if there is none. Pass it to the page as `since`."""
+    refused: list[str]
+    """The users in `allow` who got no grant, because they were denied in the last ten seconds."""
+
+
+class LiveViewers(TypedDict):
+    """The viewers of a live resource."""
+
+    count: int
+    """The number of viewers. A user counts once for all of their connections."""
+    users: list[str]
+    """The IDs of up to 100 of the viewers."""
+
+
+class _LiveState(TypedDict):
+    seq: int
+    """The number of the stored update, or 0 if there is none."""
+    viewers: LiveViewers
+    """Who is watching, among the users whose grant has `viewers`."""
+
+
+class LiveState(_LiveState, total=False):
+    """The current state of a live resource."""
+
+    message: Any
+    """The message of the stored update, if there is one."""
