@@ -189,6 +189,16 @@ function showLoad() {
   $('all-ready').textContent = `${expected.filter((n) => n.state === 'ready').length} of ${expected.length}`;
 }
 
+// showLive fills the line about live resources, once a node has served one. It leaves out the number of resources,
+// because several nodes may count the same one.
+function showLive() {
+  const watches = plural(sum((n) => n.figures.live?.watches), 'open subscription');
+  const updates = plural(sum((n) => n.figures.live?.updates), 'update');
+
+  $('live').hidden = !shown.some((n) => n.figures?.live);
+  $('live').textContent = `Live resources: ${watches}, and ${updates} since the nodes started.`;
+}
+
 function total() {
   return element('tbody', { role: 'rowgroup', className: 'total' }, row(
     element('th', { scope: 'row', role: 'rowheader' }, 'Total'), cell('State', ''),
@@ -223,6 +233,7 @@ function show(nodes) {
   report('nodes', [...incidents(), ...grouped(), ...pausedSending(), ...fullPools()]);
   showRates();
   showLoad();
+  showLive();
   showWarnings();
   const head = ['Node', 'State', ...columns.map(([title]) => title), 'Version'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));
   fill($('nodes'), element('thead', { role: 'rowgroup' }, row(...head)), ...(shown.length > 1 ? [total()] : []), ...shown.map(body));

@@ -134,6 +134,34 @@ func TestDashboardOfThreeNodesWithoutEmail(t *testing.T) {
 	p.picture("dashboard-data-lost.png")
 }
 
+func TestDashboardAddsUpLiveResourcesOnceTheyAreUsed(t *testing.T) {
+	t.Parallel()
+	r := redistest.Start(t)
+	first := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings)...)
+	second := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings)...)
+
+	p := startBrowser(t, first).openAt(first.AdminURL + "/")
+	p.await("both nodes", textOf("all-ready")+` === "2 of 2"`)
+	p.await("no line about live resources", `!document.getElementById("live").checkVisibility()`)
+
+	second.Backend("POST", "/live", `{"about":"board","message":1}`)
+	p.await("the other node's update", `document.getElementById("live").checkVisibility() && `+textOf("live")+`.includes("1 update since")`)
+
+	first.Backend("POST", "/live/access", `{"about":"board","allow":["alice"]}`)
+	first.Backend("POST", "/live", `{"about":"board","message":2}`)
+
+	for _, g := range []*gatewaytest.Gateway{first, second} {
+		s := connectAs(t, g, "alice")
+		if err := s.text(`{"type":"watch","about":"board"}`); err != nil {
+			t.Fatal(err)
+		}
+
+		s.expect(t, "live")
+	}
+
+	p.await("the sums", textOf("live")+` === "Live resources: 2 open subscriptions, and 2 updates since the nodes started."`)
+}
+
 func TestAdminListener(t *testing.T) {
 	t.Parallel()
 	g, _ := node(t)

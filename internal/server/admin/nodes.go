@@ -49,6 +49,8 @@ type figures struct {
 
 	Incidents []*module.Incident `json:"incidents,omitempty"`
 
+	Live any `json:"live,omitempty"` // as in /stats.json, once the node has served a live resource
+
 	Warning *Warning `json:"warning,omitempty"` // the last one in the node's log
 }
 
@@ -57,6 +59,7 @@ func (a *Admin) figures() figures {
 		At: time.Now(), StartedAt: a.Server.Counters().Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
 		MemoryBytes: goMemory(), CPUSeconds: processors.Used().Seconds(), Processors: processors.Most(),
 		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(), Channels: a.reports(),
+		Live: a.featureStats()["live"],
 	}
 	f.Connections, f.Users = a.Hub.Count()
 	if l := a.Limits["publish"]; l != nil {
