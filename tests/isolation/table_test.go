@@ -30,6 +30,7 @@ var rows = map[string]struct {
 	"The rate limit":             {[]string{"HERALD_PUBLISH_LIMIT=30/1h", "HERALD_WORKSPACE_LIMIT=10/1h"}, checkRateLimit},
 	"A user's flood limit":       {[]string{"HERALD_FLOOD_LIMIT=2/1h"}, checkFloodLimit},
 	"A collapse key":             {nil, checkCollapseKey},
+	"A live resource":            {nil, checkLiveResource},
 }
 
 const oneConnection = "HERALD_SMTP_CONNECTIONS=1"
@@ -229,5 +230,22 @@ func checkCollapseKey(t *testing.T, d *deployment) {
 
 	if placeOfBeta(d.awaitEmails(2)) < 0 {
 		t.Error("Beta's email is missing")
+	}
+}
+
+func checkLiveResource(t *testing.T, d *deployment) {
+	d.call("POST", "/live/access", `{"about":"board","workspace":"beta","allow":["ana"]}`)
+	d.call("POST", "/live", `{"about":"board","workspace":"beta","message":"From beta","version":1}`)
+
+	d.call("POST", "/live", `{"about":"board","workspace":"acme","message":"From acme","version":2}`)
+	d.call("POST", "/live/access", `{"about":"board","workspace":"acme","deny":["ana"]}`)
+	d.call("DELETE", "/users/ana/live?workspace=acme", "")
+	d.call("DELETE", "/live?about=board&workspace=acme", "")
+
+	token := gatewaytest.Token(gatewaytest.Claims{"sub": "ana", "exp": time.Now().Add(time.Hour).Unix()})
+
+	poll := d.Do("POST", "/poll", `{"watch":[{"about":"board","workspace":"beta"}]}`, "Authorization: Bearer "+token)
+	if !strings.Contains(poll.Body, "From beta") {
+		t.Errorf("Ana's page should get Beta's update: %d %s", poll.Status, poll.Body)
 	}
 }
