@@ -15,7 +15,7 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-var keyScopes = []string{"publish", "sessions", "online", "presence", "broadcast", "timeline", "support", "sending"}
+var keyScopes = []string{"publish", "sessions", "online", "presence", "broadcast", "timeline", "support", "sending", "live"}
 
 func secretOfScope(scope string) string { return "0123456789abcdef-" + scope }
 

@@ -48,6 +48,10 @@ var rejectedFilters = map[string]string{
 	"PATCH /notifications":                                   "dry part recipient item workspace event",
 	"DELETE /users/{user}/workspaces/{workspace}":            "dry part recipient item event",
 	"DELETE /workspaces/{workspace}":                         "dry part recipient item",
+	"DELETE /live":                                           "dry part recipient item workspace",
+	"DELETE /users/{user}/live":                              "dry part recipient item workspace",
+	"POST /live":                                             "",
+	"POST /live/access":                                      "",
 	"PUT /workspaces/{workspace}":                            "",
 	"PUT /users/{user}/preferences/workspaces/{workspace}":   "",
 	"PATCH /users/{user}/preferences/workspaces/{workspace}": "",
@@ -86,7 +90,7 @@ var rejectedFilters = map[string]string{
 }
 
 var (
-	notForBackends = regexp.MustCompile(`^/(inbox|devices|push|preferences|sessions/current|email/unsubscribe|email/events/)`)
+	notForBackends = regexp.MustCompile(`^/(events|poll|inbox|devices|push|preferences|sessions/current|email/unsubscribe|email/events/)`)
 	pathParameter  = regexp.MustCompile(`\{\w+\}`)
 )
 

@@ -59,7 +59,7 @@ var areas = map[string]area{
 	"frames": testFrames, "autobahn": testAutobahn, "hostile closes": testHostileCloses, "floods": testFloods,
 	"exhaustion": testExhaustion, "limits": testLimits, "exposure": testExposure, "forwarded": testForwarded,
 	"forbidden addresses": testForbiddenAddresses, "secrets": testSecrets, "assaults": testAssaults,
-	"slow consumers": testSlowConsumers, "key rotation": testKeyRotation,
+	"slow consumers": testSlowConsumers, "key rotation": testKeyRotation, "live resources": testLive,
 }
 
 func TestAttacks(t *testing.T) {

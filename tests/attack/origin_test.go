@@ -44,6 +44,8 @@ func testOrigins(t *testing.T, g *target) {
 		{"events, cross-site", g.get("/events", cookie, fetched+"cross-site"), "403 origin_not_allowed"},
 		{"poll for a foreign page", g.get("/poll?wait=0", cookie, evil), "403 origin_not_allowed"},
 		{"poll, cross-site", g.get("/poll?wait=0", cookie, fetched+"cross-site"), "403 origin_not_allowed"},
+		{"watching events for a foreign page", g.send("POST", "/events", `{"watch":[{"about":"a"}]}`, cookie, evil), "403 origin_not_allowed"},
+		{"watching poll for a foreign page", g.send("POST", "/poll?wait=0", `{"watch":[{"about":"a"}]}`, cookie, evil), "403 origin_not_allowed"},
 		{"inbox for a foreign page", g.get("/inbox", cookie, evil), "403 origin_not_allowed"},
 
 		{"form of a foreign page", read("/inbox/read", evil), "403 origin_not_allowed"},

@@ -10,6 +10,7 @@ import (
 const (
 	onlyReads   = "it changes nothing"
 	onlyLogins  = "readers log in with tokens here; tests/model has sessions"
+	onlyLive    = "a live update is no notification, so no delivery rule covers it"
 	sameDevices = "another route adds or removes the same receivers"
 )
 
@@ -17,6 +18,12 @@ const (
 var unusedRoutes = map[string]string{
 	"POST /contacts/search":                        onlyReads,
 	"POST /presence":                               onlyReads,
+	"POST /events":                                 onlyReads,
+	"POST /poll":                                   onlyReads,
+	"POST /live":                                   onlyLive,
+	"DELETE /live":                                 onlyLive,
+	"POST /live/access":                            onlyLive,
+	"DELETE /users/{user}/live":                    onlyLive,
 	"POST /sessions":                               onlyLogins,
 	"PATCH /sessions/{handle}":                     onlyLogins,
 	"DELETE /sessions/{handle}":                    onlyLogins,
