@@ -20,6 +20,8 @@ type queue struct {
 	moved  int64         // Unix ns when the queue began, or bytes last left it
 	room   chan struct{} // created by awaitRoom, closed when the queue has room or the socket has ended
 	sample *sample       // what OnWritten gets when it has left the queue; nil: none
+
+	drained chan struct{} // created by AwaitDrain, closed when the queue is dropped
 }
 
 // size returns the bytes that wait. q may be nil.
@@ -46,6 +48,9 @@ func (s *Socket) beginQueueLocked(p []byte, now int64) {
 // dropQueueLocked releases the queue's memory. What waits for room must have been signalled.
 func (s *Socket) dropQueueLocked() {
 	if s.queue != nil {
+		if s.queue.drained != nil {
+			close(s.queue.drained)
+		}
 		*s.queue = queue{}
 		queues.Put(s.queue)
 		s.queue = nil
