@@ -46,6 +46,9 @@ type Handlers struct {
 	Missed func(userIDs []string)
 	// Users are asked for whom to subscribe. Required unless Options.Routing is RoutePattern.
 	Users Users
+	// Resources gets the messages of live resources, and is asked which to subscribe to. Optional; it needs Users and
+	// Missed.
+	Resources Resources
 	// Dropped returns how many messages Deliver has got for users without a socket here.
 	// Required if Options.Routing is RouteAuto.
 	Dropped func() uint64

@@ -78,8 +78,11 @@ func (n *Names) cutSharded(ch string) (tag string, ok bool) {
 
 // appendUser appends a command, such as SUBSCRIBE, with the channels of one user: that of the
 // notifications, that of the read position, that of quiet hours, and the one that programs use which
-// do not escape the id.
+// do not escape the id. The name of a live resource has only one channel.
 func (n *Names) appendUser(dst []byte, command, userID string) []byte {
+	if tag, ok := strings.CutPrefix(userID, resourceMark); ok {
+		return appendBulk(appendCommand(dst, command, 1), n.Head, liveMark, tag, ChannelSuffix)
+	}
 	escaped := redisx.Escape(userID)
 	raw := hasRawChannel(userID, escaped)
 	channels := 3

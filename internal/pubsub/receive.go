@@ -58,6 +58,8 @@ func (r *receiver) user(ch, payload string) {
 			r.canary()
 		case strings.HasPrefix(name, ToldMark):
 			r.read(ch, payload)
+		case strings.HasPrefix(name, liveMark):
+			r.resource(name[len(liveMark):], payload)
 		case strings.HasPrefix(name, QuietMark):
 			if userID, valid := r.readUserID(name[len(QuietMark):]); valid && r.h.Quiet {
 				r.message(userID, payload)

@@ -149,6 +149,10 @@ func (c *shardConn) message(ch, payload string) {
 		c.r.endFault(c.log)
 		return
 	}
+	if strings.Contains(tag, TagSeparator) {
+		c.r.resource(tag, payload)
+		return
+	}
 	userID, valid := c.r.readUserID(tag)
 	if !ok || !valid {
 		c.r.drop("channel names no user", ch)

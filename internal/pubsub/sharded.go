@@ -2,6 +2,7 @@ package pubsub
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -88,7 +89,10 @@ func (s *sharded) follow(ctx context.Context, userID string) error {
 
 // add returns what is closed when the user is subscribed, nil if that is so already.
 func (s *sharded) add(userID string) (wait chan struct{}) {
-	tag := redisx.Escape(userID)
+	tag, isResource := strings.CutPrefix(userID, resourceMark)
+	if !isResource {
+		tag = redisx.Escape(userID)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u := s.users[tag]

@@ -29,6 +29,7 @@ type subscription struct {
 	lastHeard     atomic.Int64 // the same, and not reset when the subscription is lost
 	received      atomic.Uint64
 	canaries      atomic.Uint64 // of other nodes
+	unwatched     atomic.Uint64 // messages of live resources that nobody watches here
 	control       atomic.Uint64 // messages for this node: its canary, revocations, questions
 	foreign       atomic.Uint64
 	malformed     atomic.Uint64

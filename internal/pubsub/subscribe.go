@@ -22,7 +22,7 @@ import (
 // step.
 func (b *Bus) Listen(ctx context.Context, sub *Subscriber, h Handlers) {
 	h.check(b.o.Routing, b.only == nil)
-	h = h.withDefaults()
+	h = h.withDefaults().withResources()
 
 	channels := map[string]func(string){b.o.Keys.Channel(ackChannel): b.hearHint}
 	maps.Copy(channels, h.Channels)
@@ -207,7 +207,7 @@ func (r *receiver) duties() duties {
 			swept = now
 		}
 		if r.o.Routing == RouteAuto && !r.noPattern {
-			r.routes.cover(r.auto.next(now, traffic{r.sub.received.Load(), r.h.Dropped() + r.sub.canaries.Load(), r.routes.joined()}))
+			r.routes.cover(r.auto.next(now, traffic{r.sub.received.Load(), r.h.Dropped() + r.sub.canaries.Load() + r.sub.unwatched.Load(), r.routes.joined()}))
 		}
 	}
 	if r.only == nil && r.sharded == nil {
