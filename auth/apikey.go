@@ -76,7 +76,7 @@ func parseAPIKey(entry string) (key apiKey, err error) {
 		return key, fmt.Errorf("its secret must be %s", apiKeySecretForm)
 	}
 	key.sum = sha256.Sum256([]byte(secret))
-	key.scopes = ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending
+	key.scopes = ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending | ScopeLive
 	key.unscoped = !limited
 	if limited {
 		key.scopes, err = parseScopes(scopes)

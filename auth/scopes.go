@@ -3,7 +3,7 @@ package auth
 import "strings"
 
 // Scopes is a set of permissions of a backend.
-type Scopes uint8
+type Scopes uint16
 
 // The scopes. An API key without a scope list has ScopesAll and all later ones, which allow
 // everything. ScopesAll keeps the value with which it was released.
@@ -16,6 +16,7 @@ const (
 	ScopeTimeline                     // read any user's timeline, with titles and addresses
 	ScopeSupport                      // resend, resubscribe and export; whatever admits ScopeTimeline admits it too
 	ScopeSending                      // pause, resume and discard e-mail and pushes
+	ScopeLive                         // update live resources, and decide who may watch them
 
 	ScopesAll = ScopePublish | ScopeSessions | ScopePresence
 )
@@ -33,6 +34,7 @@ var scopeNames = []struct {
 	{ScopeTimeline, "timeline"},
 	{ScopeSupport, "support"},
 	{ScopeSending, "sending"},
+	{ScopeLive, "live"},
 }
 
 // String returns the names of the scopes, separated by spaces (RFC 6749, section 3.3).

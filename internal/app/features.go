@@ -31,6 +31,7 @@ func (c *Config) list(more []Feature) []Feature {
 		&c.logSettings,
 		&c.connectionSettings,
 		FeatureFunc(online),
+		FeatureFunc(liveResources),
 		new(recipientSettings),
 		&c.sessionSettings,
 		&c.loginSettings,

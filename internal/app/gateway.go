@@ -34,6 +34,8 @@ import (
 	"herald/internal/fallback"
 	"herald/internal/inbox/history"
 	"herald/internal/inbox/resources"
+	"herald/internal/live"
+	"herald/internal/live/watch"
 	"herald/internal/login"
 	"herald/internal/login/logouts"
 	"herald/internal/net/tracing"
@@ -117,6 +119,8 @@ type Gateway struct {
 	waker         *quiet.Waker
 	latency       *admin.Latency
 	presence      *presence.Tracker
+	live          *live.Store
+	watches       *watch.Dispatcher
 	directory     *recipients.Directory // nil without HERALD_RECIPIENTS_URL
 	sessions      sessionStore
 	logins        *login.Checker // nil without HERALD_AUTH_URL

@@ -104,6 +104,7 @@ func (g *Gateway) newKeeper(j *janitor.Janitor, reclaimer *janitor.Reclaimer) {
 		History:   userHistory{inbox.Evictor{Boxes: boxes}, journal},
 		MakeRoom:  g.bodies.MakeRoom,
 		FileBytes: g.emails.StoredFileBytes,
+		LiveBytes: g.live.CurrentBytes,
 		Log:       g.log,
 		Apply: func(p retention.Policy) {
 			boxes.Keep(p.Duration, p.Length)

@@ -14,12 +14,13 @@ import (
 type limitSettings struct {
 	PublishLimit     string `default:"1000/1m" help:"Limits how many notifications each API key can send in a sliding window. Each recipient counts as one notification, and so does a whole broadcast. Set it to \"off\" for no limit."`
 	WorkspaceLimit   string `default:"off" help:"Limits how many notifications each workspace can be sent in a sliding window, such as \"1000/1m\", so that one customer cannot use up an API key's limit. It counts across all API keys and nodes. Notifications without a workspace are exempt."`
+	LiveLimit        string `default:"60000/1m" help:"Limits how many live updates and grants each API key can send in a sliding window. Each user who is allowed counts as one grant. Denials and notifications do not count. Set it to \"off\" for no limit."`
 	ConnectLimit     string `default:"60/1m" help:"Limits how often one client address can present invalid credentials. Beyond the limit, requests with invalid credentials get a 429 response. Set it to \"off\" for no limit."`
 	UserConnectLimit string `default:"60/1m" help:"Limits how often each user can try to connect in a sliding window. Set it to \"off\" for no limit."`
 	UserRequestLimit string `default:"6000/1m" help:"Limits how many requests and frames each user can send to this node. A user can send the whole number in one burst, and is then held to the steady rate. Set it to \"off\" for no limit."`
 	ConnectRate      string `default:"1000/s" help:"Limits how fast this node accepts new connections, which protects it when many clients reconnect at once. Further clients get a 503 response with a Retry-After header. Set it to \"off\" for no limit."`
 
-	publish, workspace, connect, userConnect, userRequest, connectRate limiter.Limit
+	publish, workspace, liveLimit, connect, userConnect, userRequest, connectRate limiter.Limit
 }
 
 // Checks implements Checker.
@@ -27,6 +28,7 @@ func (*limitSettings) Checks(c *Config) []config.Check {
 	return []config.Check{
 		config.That("HERALD_PUBLISH_LIMIT", func() (err error) { c.publish, err = limiter.ParseLimit(c.PublishLimit); return }),
 		config.That("HERALD_WORKSPACE_LIMIT", func() (err error) { c.workspace, err = limiter.ParseLimit(c.WorkspaceLimit); return }),
+		config.That("HERALD_LIVE_LIMIT", func() (err error) { c.liveLimit, err = limiter.ParseLimit(c.LiveLimit); return }),
 		config.That("HERALD_CONNECT_LIMIT", func() (err error) { c.connect, err = limiter.ParseLimit(c.ConnectLimit); return }),
 		config.That("HERALD_USER_CONNECT_LIMIT", func() (err error) { c.userConnect, err = limiter.ParseLimit(c.UserConnectLimit); return }),
 		config.That("HERALD_USER_REQUEST_LIMIT", func() (err error) { c.userRequest, err = limiter.ParseLimit(c.UserRequestLimit); return }),
@@ -38,6 +40,7 @@ type limits struct {
 	publishes  *limiter.Limiter  // by API key
 	permits    *permits.Pool     // of publishes; nil: every request asks Redis
 	workspaces *limiter.Limiter  // of publishes, by workspace
+	live       *limiter.Limiter  // of live updates and grants, by API key
 	refused    *limiter.Refusals // credentials, by client address
 	connects   *limiter.Limiter  // by user
 	rate       *limiter.Rate     // of connects on this node
@@ -51,6 +54,7 @@ func (s *limitSettings) Module(g *Gateway) (module.Module, error) {
 	g.limits = limits{
 		publishes:  limiter.New(g.commands, "publish", s.publish, merged),
 		workspaces: limiter.New(g.shared, "workspace", s.workspace, merged),
+		live:       limiter.New(g.shared, "live", s.liveLimit, merged),
 		refused:    limiter.NewRefusals(limiter.New(g.shared, "connect", s.connect, o)),
 		connects:   limiter.New(g.shared, "user-connect", s.userConnect, o),
 		rate:       limiter.NewRate(s.connectRate),

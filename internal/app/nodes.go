@@ -58,7 +58,7 @@ var (
 	sharedValues = []string{
 		"idempotency-ttl", "routing", "fallback", "broadcast-backlog", "publish-limit", "connect-limit",
 		"user-connect-limit", "user-request-limit", "recipients-url", "webhook-url", "webhook-events", "vapid-key",
-		"workspace-limit", "quiet-summary",
+		"workspace-limit", "live-limit", "quiet-summary",
 	}
 	sharedPresence = []string{"kinds-file", "session-redis-url"}                       // a path or a password, which may differ
 	sharedToMail   = []string{"email-rate", "email-from", "public-url", "flood-limit"} // among the nodes that send e-mail

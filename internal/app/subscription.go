@@ -29,7 +29,7 @@ func (g *Gateway) handlers() pubsub.Handlers {
 		Subscribed:  func() { g.notify(func(m module.Module) func() { return m.Subscribed }) },
 		Lost:        func() { g.notify(func(m module.Module) func() { return m.Unsubscribed }) },
 		Channels:    map[string]func(string){}, Patterns: map[string]func(string, string){},
-		Quiet: true, Users: g.hub, Dropped: func() uint64 { return g.hub.Stats().Absent },
+		Quiet: true, Users: g.hub, Resources: g.watches, Dropped: func() uint64 { return g.hub.Stats().Absent },
 	}
 	for _, m := range g.modules {
 		maps.Copy(h.Channels, m.Channels)

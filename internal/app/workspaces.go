@@ -17,7 +17,7 @@ import (
 // workspaceRoutes returns the module with which backends register workspaces, and remove users from them.
 func workspaceRoutes(g *Gateway) module.Module {
 	return api.Workspaces(api.WorkspacesDeps{
-		Store: g.workspaces, Preferences: g.broker.Preferences(), Topics: g.topics, Reviser: g.reviser(),
+		Store: g.workspaces, Preferences: g.broker.Preferences(), Topics: g.topics, Reviser: g.reviser(), Live: g.live,
 	})
 }
 

@@ -20,6 +20,8 @@ const (
 	ClientSeen
 	ClientState
 	ClientAck
+	ClientWatch
+	ClientUnwatch
 )
 
 // ClientFrame is a validated frame from a client.
@@ -32,6 +34,8 @@ type ClientFrame struct {
 
 	After  ID   // for ClientAck: the ack covers only the IDs above this one
 	Hidden bool // for ClientAck: no page was visible, so the ack cancels no Web Push
+
+	Watch Watch // for ClientWatch and ClientUnwatch
 }
 
 // MaxClientFrame is the largest frame that a client may send, in bytes.
@@ -46,6 +50,9 @@ func ParseClientFrame(data []byte) (ClientFrame, error) {
 	err := document(data, f.set)
 	if err == nil {
 		err = f.finish()
+	}
+	if err == nil && (f.Kind == ClientWatch || f.Kind == ClientUnwatch) {
+		f.Watch, err = parseWatch(data)
 	}
 	if err == nil {
 		return f.ClientFrame, nil
@@ -115,6 +122,12 @@ func (f *clientFields) finish() error {
 	case "ping":
 		f.Kind = ClientPing
 		return nil
+	case "watch":
+		f.Kind = ClientWatch
+		return nil
+	case "unwatch":
+		f.Kind = ClientUnwatch
+		return nil
 	case "read":
 		f.Kind = ClientRead
 		return f.checkPosition("POST /inbox/read takes workspace, kinds and about, and a state frame marks one id")
@@ -134,7 +147,7 @@ func (f *clientFields) finish() error {
 		return cmp.Or(requireField("id", f.hasID), f.Marks.check())
 	}
 
-	return &FieldError{Field: "type", Problem: "must be ack, ping, read, seen, state or token"}
+	return &FieldError{Field: "type", Problem: "must be ack, ping, read, seen, state, token, unwatch or watch"}
 }
 
 // checkPosition checks a frame that covers every inbox item up to an ID. It rejects a frame with a filter, because

@@ -11,7 +11,6 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
-	"herald/internal/publishing"
 	"herald/internal/stream/transport"
 )
 
@@ -19,7 +18,7 @@ import (
 // goroutines, several deadlines, and often a separate call to Redis. Here one event loop reads the
 // requests of all connections that are ready, and they are published together.
 //
-// The loop understands only plain requests: POST /notify with an API key, for one user, in one piece.
+// The loop understands only plain requests: POST /notify for one user, or POST /live, with an API key and in one piece.
 // At anything else the connection returns to fasthttp, and stays there. fasthttp gets what was read of
 // the request too. So requests that are refused, or need more than one step, have one implementation.
 //
@@ -51,13 +50,13 @@ func newBulk(s *Server) (*bulk, error) {
 	return b, err
 }
 
-// offer moves the connection of a request that was published, or refused for overload, to the event
-// loop, if it is not the connection's first request, and the next ones may be plain too.
-func (b *bulk) offer(c *fiber.Ctx, r *publishing.Request) {
+// offer moves the connection of a plain request that was published, or refused for overload, to the event
+// loop, if it is not the connection's first request.
+func (b *bulk) offer(c *fiber.Ctx) {
 	fc := c.Context()
 	if again, ok := fc.Conn().(*returned); ok && !again.unserved || b.engine == nil || !b.engine.Returnable(fc.Conn()) || fc.ConnRequestNum() < 2 ||
 		!persistent(&fc.Request.Header) || b.server.leaving.Load() ||
-		principal(c).Method != auth.MethodAPIKey || !b.server.Publisher.Postable(r) {
+		principal(c).Method != auth.MethodAPIKey {
 		return
 	}
 	from := fc.RemoteAddr()
@@ -67,6 +66,18 @@ func (b *bulk) offer(c *fiber.Ctx, r *publishing.Request) {
 			b.adopt(raw, from, early)
 		}
 	})
+}
+
+// thenInBulk returns a handler that offers the connection to the event loop after each request that has succeeded.
+func (s *Server) thenInBulk(handle fiber.Handler) fiber.Handler {
+	return func(c *fiber.Ctx) error {
+		err := handle(c)
+		if err == nil {
+			s.bulk.offer(c)
+		}
+
+		return err
+	}
 }
 
 func (b *bulk) adopt(raw net.Conn, from net.Addr, early []byte) {
@@ -95,6 +106,9 @@ func (b *bulk) adopt(raw net.Conn, from net.Addr, early []byte) {
 // served sends the publishes that have been read, and the answers to those that were refused meanwhile.
 func (b *bulk) served() {
 	b.server.Publisher.Flush()
+	if b.server.Live != nil {
+		b.server.Live.Flush()
+	}
 	b.answers.flush()
 }
 
@@ -196,7 +210,7 @@ type bulkConn struct {
 // Receive implements transport.Receiver.
 func (c *bulkConn) Receive(p []byte) bool {
 	if q := c.begin(p); q != nil {
-		c.bulk.server.Publisher.Post(q.client, &q.r, q.answered)
+		q.post()
 	} else {
 		c.giveBack(p)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"herald/auth"
+	"herald/internal/live"
 	"herald/internal/net/tracing"
 	"herald/internal/notify"
 	"herald/internal/publishing"
@@ -18,6 +19,7 @@ type bulkRequest struct {
 	client string // as client returns it
 	r      publishing.Request
 	item   [1]notify.BatchItem // of r
+	update live.Update         // in place of r, for POST /live
 	span   *tracing.Span
 	out    []byte // the answer
 	last   bool   // the connection closes after the answer
@@ -46,7 +48,7 @@ func (q *bulkRequest) release() {
 	q.http.Request.Reset()
 	q.http.Response.Reset()
 	q.conn, q.client, q.c, q.span, q.last = nil, "", nil, nil, false
-	q.item[0] = notify.BatchItem{}
+	q.item[0], q.update = notify.BatchItem{}, live.Update{}
 	q.r.Reset()
 	bulkRequests.Put(q)
 }
@@ -55,17 +57,57 @@ func (q *bulkRequest) release() {
 func (q *bulkRequest) read(p []byte) bool {
 	s := q.conn.bulk.server
 	h := &q.http.Request.Header
-	if !q.in.parse(&q.http.Request, p) || !h.IsPost() || string(h.RequestURI()) != "/notify" {
+	if !q.in.parse(&q.http.Request, p) || !h.IsPost() {
 		return false
 	}
-	who, ok := s.Auth.KeyHolder(auth.BackendBearer(values(q.c, "Authorization")), auth.ScopePublish)
-	if !ok {
-		return false
+
+	switch string(h.RequestURI()) {
+	case "/notify":
+		if !q.authenticate(auth.ScopePublish) {
+			return false
+		}
+		q.span = s.trace(q.c, &q.r)
+		return readPublish(q.c, &q.r, q.parseItems) == nil && s.Publisher.Postable(&q.r)
+	case "/live":
+		return s.Live != nil && s.Broker.Single() && q.authenticate(auth.ScopeLive) && q.readUpdate() == nil
 	}
-	q.c.Locals(principalKey{}, who)
-	q.client = client(q.c)
-	q.span = s.trace(q.c, &q.r)
-	return readPublish(q.c, &q.r, q.parseItems) == nil && s.Publisher.Postable(&q.r)
+
+	return false
+}
+
+func (q *bulkRequest) authenticate(scope auth.Scopes) bool {
+	who, ok := q.conn.bulk.server.Auth.KeyHolder(auth.BackendBearer(values(q.c, "Authorization")), scope)
+	if ok {
+		q.c.Locals(principalKey{}, who)
+		q.client = client(q.c)
+	}
+
+	return ok
+}
+
+func (q *bulkRequest) readUpdate() error {
+	body, err := jsonBody(q.c)
+	if err != nil {
+		return err
+	}
+
+	q.update.Client = q.client
+	q.update.LiveUpdate, err = notify.ParseLiveUpdate(body)
+
+	return err
+}
+
+// post queues the request for the next batch.
+func (q *bulkRequest) post() {
+	s := q.conn.bulk.server
+	if q.update.About == "" {
+		s.Publisher.Post(q.client, &q.r, q.answered)
+		return
+	}
+
+	s.Live.Post(&q.update, func(err error, last bool) {
+		q.answered(publishing.Outcome{Body: q.update.Response(), Decision: q.update.Decision}, err, last)
+	})
 }
 
 // parseItems is parseOne in the memory of q.

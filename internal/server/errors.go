@@ -18,6 +18,7 @@ import (
 	"herald/hub"
 	"herald/internal/channel/email/emailcontent"
 	"herald/internal/inbox"
+	"herald/internal/live"
 	"herald/internal/login"
 	"herald/internal/notify"
 	"herald/internal/publishing/broadcast"
@@ -110,6 +111,8 @@ func translate(err error) *problem {
 		return &problem{status: 429, code: "backlog_full", detail: err.Error() + " (HERALD_BROADCAST_BACKLOG)", retryAfter: 1}
 	case errors.Is(err, broadcast.ErrAnnouncements), errors.Is(err, emailcontent.ErrFilesFull):
 		return &problem{status: 429, code: "backlog_full", detail: err.Error(), retryAfter: 60}
+	case errors.Is(err, live.ErrFull):
+		return &problem{status: 429, code: "backlog_full", detail: err.Error(), retryAfter: 10}
 	case errors.Is(err, inbox.ErrGone):
 		return errNoNotification
 	case errors.Is(err, inbox.ErrNoAction):

@@ -97,7 +97,7 @@ func rateLimited(d limiter.Decision) *problem {
 // limitSettings are the settings of the limits, by their scope.
 var limitSettings = map[string]string{
 	"publish": "HERALD_PUBLISH_LIMIT", "connect": "HERALD_CONNECT_LIMIT", "user-connect": "HERALD_USER_CONNECT_LIMIT",
-	"workspace": "HERALD_WORKSPACE_LIMIT",
+	"workspace": "HERALD_WORKSPACE_LIMIT", "live": "HERALD_LIVE_LIMIT",
 }
 
 // cors lets the pages of allowed sites read the answers (WHATWG Fetch, 3.3). It refuses

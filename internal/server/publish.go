@@ -65,8 +65,8 @@ func (s *Server) notifyOne(c *fiber.Ctx) error {
 		}
 		return items, err
 	})
-	if (err == nil || isOverload(err)) && wait == 0 {
-		s.bulk.offer(c, r)
+	if (err == nil || isOverload(err)) && wait == 0 && s.Publisher.Postable(r) {
+		s.bulk.offer(c)
 	}
 	return err
 }
@@ -274,13 +274,7 @@ func userReceipts(users []string, receipts []publishing.Receipt) receipt {
 
 // client names the publisher for the limiter and the idempotency keys: an API key by its
 // name; a token by its method and subject, joined by a character that no key's name has.
-func client(c *fiber.Ctx) string {
-	p := principal(c)
-	if p.Method == auth.MethodAPIKey {
-		return p.Name
-	}
-	return string(p.Method) + "@" + p.Name
-}
+func client(c *fiber.Ctx) string { return api.ClientName(principal(c)) }
 
 // idempotency reads the Idempotency-Key header. The fingerprint covers the path and the
 // body. Client is set also without a key. Idempotency-Unique only permits a shortcut, so

@@ -97,6 +97,9 @@ func (r fiberRequest) LimitUser(userID string) error {
 	return nil
 }
 
+// ReportLimit implements api.LimitReporter.
+func (r fiberRequest) ReportLimit(d limiter.Decision) error { return r.s.limited(r.c, d) }
+
 // handle calls a module's handler, and logs the route's audit line. A rejected request has read and changed
 // nothing, so it gets none.
 func (s *Server) handle(m module.Route, r module.Request) (any, error) {

@@ -4,6 +4,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"herald/auth"
+	"herald/internal/server/api"
 	"herald/internal/server/api/module"
 	"herald/web"
 )
@@ -36,6 +37,8 @@ func (s *Server) routes() error {
 		on("GET /ws", module.Browser, s.ws).streaming(),
 		on("GET /events", module.Browser, s.events).streaming(),
 		on("GET /poll", module.Browser, s.poll).streaming(),
+		on("POST /events", module.Browser, s.events),
+		on("POST /poll", module.Browser, s.poll),
 		on("GET /inbox", module.Browser, s.forUser(s.showInbox)),
 		on("GET /inbox/counts", module.Browser, s.forUser(s.showCounts)),
 		on("POST /inbox/read", module.Browser, rejectMisplacedFilters, s.ownChange(s.markRead)),
@@ -56,8 +59,12 @@ func (s *Server) routes() error {
 	}
 	for _, m := range s.features {
 		for _, r := range m.Routes {
+			handle := s.adapt(r)
+			if r.Pattern == api.LiveUpdateRoute && s.Broker.Single() {
+				handle = s.thenInBulk(handle)
+			}
 			if !r.AdminOnly {
-				all = append(all, route{Route: r, handlers: []fiber.Handler{s.adapt(r)}})
+				all = append(all, route{Route: r, handlers: []fiber.Handler{handle}})
 			}
 		}
 	}

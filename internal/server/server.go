@@ -22,6 +22,7 @@ import (
 	"herald/internal/base/retry"
 	"herald/internal/channel/push"
 	"herald/internal/inbox/history"
+	"herald/internal/live"
 	"herald/internal/login"
 	"herald/internal/net/tracing"
 	"herald/internal/notify"
@@ -51,6 +52,8 @@ type Deps struct {
 	Schedule  *schedule.Scheduler
 	Publisher *publishing.Publisher
 	Push      *push.Sender
+	Live      *live.Store    // optional
+	Watches   stream.Watches // required if clients watch live resources
 	History   *history.Log   // nil: refusals are not remembered
 	Logins    *login.Checker // nil without HERALD_AUTH_URL
 	Logouts   Logouts        // nil: no token is rejected because of a logout
@@ -177,7 +180,7 @@ func New(d Deps, o Options) (*Server, error) {
 		so.CheckLogin = api.CheckLogin(d.Logins, d.Push)
 		so.LoginChecks = d.Logins.Share()
 	}
-	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Bus: d.Broker.Bus(), Boxes: d.Broker.Boxes(), Tokens: d.Tokens, Sessions: d.Sessions}, so)
+	s.Streams = stream.New(stream.Deps{Hub: d.Hub, Bus: d.Broker.Bus(), Boxes: d.Broker.Boxes(), Tokens: d.Tokens, Sessions: d.Sessions, Watches: d.Watches}, so)
 	s.app = fiber.New(fiber.Config{
 		StrictRouting: true, CaseSensitive: true,
 		// A buffer is held only while a request is read, not by idle connections.

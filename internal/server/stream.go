@@ -164,8 +164,7 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 	if draining && !(over == overSSE && asksForEvents(c)) {
 		return a, errDraining
 	}
-	counted := over != overPolls                                // a client may need many polls a minute
-	if retryAfter := s.Rate.Full(); counted && retryAfter > 0 { // enter counts the client later
+	if retryAfter := s.Rate.Full(); over != overPolls && retryAfter > 0 { // enter counts the client later
 		return a, tooManyConnects(retryAfter)
 	}
 	v, err := s.visit(c, rule, over)
@@ -183,6 +182,9 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 	if a, err = position(c); err != nil {
 		return a, err
 	}
+	if a.Watches, err = s.watches(c, v.UserID); err != nil {
+		return a, err
+	}
 	a.SetPrincipal(v.Principal)
 	a.CheckedAt = v.since
 	if v.Method == auth.MethodLogin {
@@ -198,7 +200,7 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		return a, err
 	}
 	if a.Ticket, a.ByTicket = v.ticket, v.ticket != ""; !a.ByTicket {
-		if counted {
+		if !countsAsRequest(c, over) {
 			if err := s.limited(c, s.countConnect(c, v.UserID)); err != nil {
 				return a, err
 			}
@@ -206,6 +208,29 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		a.Ticket = s.Tickets.Issue(v.Principal)
 	}
 	return a, nil
+}
+
+// countsAsRequest reports whether a request counts toward its user's request limit, and not as a connect. A client may need
+// many polls a minute, and it replaces its event stream with a POST whenever it watches other resources.
+func countsAsRequest(c *fiber.Ctx, over transportKind) bool {
+	return over <= overPolls || c.Method() == fiber.MethodPost
+}
+
+// watches returns the live resources that the body of a POST for an event stream or a poll names.
+func (s *Server) watches(c *fiber.Ctx, userID string) ([]notify.Watch, error) {
+	if c.Method() != fiber.MethodPost {
+		return nil, nil
+	}
+
+	body, err := jsonBody(c)
+	if err != nil {
+		return nil, err
+	}
+
+	watches, err := notify.ParseWatches(body)
+	s.own.Charge(userID, len(watches)*watchWeight/requestWeight)
+
+	return watches, err
 }
 
 // enter counts an admitted client in the node's rate of connects, right before its connection is

@@ -59,7 +59,7 @@ func (s *Server) visit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		c.Locals(principalKey{}, p) // names the slot whose replicas must confirm
 	}
 	err := s.o.Origins.Admit(p.Method, rule, s.source(c))
-	if err == nil && over <= overPolls && !s.own.Allow(p.UserID) { // pages of other sites do not use it up
+	if err == nil && countsAsRequest(c, over) && !s.own.Allow(p.UserID) { // pages of other sites do not use it up
 		err = errUserRequests
 	}
 	return v, err

@@ -7,7 +7,11 @@ const (
 	requestWeight = 64 << 10
 	itemWeight    = 1 << 10 // of a notification or change that is read, in addition to its bytes
 	markWeight    = 4 << 10 // of a notification that is marked
+	watchWeight   = 4 << 10 // of a live resource that a new event stream or poll goes on watching
 )
+
+// AllowRequest counts one request toward a user's request limit, or returns false if the user is over it.
+func (s *Server) AllowRequest(userID string) bool { return s.own.Allow(userID) }
 
 // chargeRead counts the work of reading items, which have so many bytes in all, for a user.
 func (s *Server) chargeRead(userID string, items, bytes int) {

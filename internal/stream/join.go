@@ -92,6 +92,9 @@ func (st *stream) hello(a Admission, state inbox.State, r receiver) {
 		from = a.Resume
 	}
 	early := st.sock.Greet(st.helloFrame(state, a.Ticket), from)
+	if len(a.Watches) > 0 {
+		st.s.Watches.Open(st.s.ctx, st.sock, a.Watches)
+	}
 	if from > state.Last {
 		st.sock.SendGap(state.Last) // the log has lost what the client has seen
 	}
@@ -180,12 +183,15 @@ func (st *stream) live()          {}
 // End implements transport.Receiver.
 func (st *stream) End() {
 	st.s.Hub.Leave(st.sock)
+	if st.s.Watches != nil {
+		st.s.Watches.Leave(st.sock)
+	}
 	st.s.remember(st.sock)
 	st.s.open.done()
 }
 
-// helloFeatures tells clients which optional fields an ack frame may have.
-var helloFeatures = []string{"ack.after", "ack.hidden"}
+// helloFeatures tells clients which optional fields an ack frame may have, and that they can watch live resources.
+var helloFeatures = []string{"ack.after", "ack.hidden", "live"}
 
 func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 	h := struct {

@@ -33,6 +33,10 @@ func (st *stream) message(text bool, data []byte, flush func()) (ping bool, code
 		st.reject(err)
 	case f.Kind == notify.ClientPing:
 		return true, 0
+	case f.Kind == notify.ClientWatch:
+		st.s.Watches.Watch(st.sock, f.Watch)
+	case f.Kind == notify.ClientUnwatch:
+		st.s.Watches.Unwatch(st.sock, f.Watch.Thing)
 	default:
 		st.request(f)
 	}

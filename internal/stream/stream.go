@@ -44,6 +44,15 @@ type Deps struct {
 	Boxes    Boxes
 	Tokens   Tokens
 	Sessions Sessions
+	Watches  Watches // may be nil if no client watches anything
+}
+
+// Watches sends live updates to the sockets that ask for them. watch.Dispatcher implements it.
+type Watches interface {
+	Open(ctx context.Context, sock *hub.Socket, requests []notify.Watch)
+	Watch(sock *hub.Socket, request notify.Watch)
+	Unwatch(sock *hub.Socket, thing notify.Thing)
+	Leave(sock *hub.Socket)
 }
 
 // Bus subscribes this node to a user's messages. pubsub.Bus implements it.
@@ -204,6 +213,8 @@ type Admission struct {
 	Quiet     bool         // the client wants notifications in quiet hours too
 	Ticket    string       // resume ticket for hello; "": none
 	ByTicket  bool         // a ticket proved the client: its session is looked up after the join
+
+	Watches []notify.Watch // the live resources that an event stream or poll watches
 
 	until time.Time // when a poll ends; zero: never
 }

@@ -48,6 +48,8 @@ type EnforcerOptions struct {
 	MakeRoom func(context.Context)
 	// FileBytes returns the size of the large email attachments on all primaries. It is optional.
 	FileBytes func(context.Context) (int64, error)
+	// LiveBytes returns the size of the live updates and grants on all primaries. It is optional.
+	LiveBytes func(context.Context) int64
 	// Apply makes this process store history according to a policy. It must not block.
 	Apply func(Policy)
 	// Extender holds the options for the Extender that is created each time a policy is applied. The Enforcer fills in

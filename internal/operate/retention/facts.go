@@ -80,21 +80,29 @@ func (k *Enforcer) readMemory(ctx context.Context, p janitor.Primary, alone bool
 	return m
 }
 
-// dataOf returns the size of a primary's data without its share of the email attachments. Those have a limit of their
-// own, and must not shorten anybody's history.
+// dataOf returns the size of a primary's data without its share of the email attachments and live data. Those have
+// limits of their own, and must not shorten anybody's history.
 func (k *Enforcer) dataOf(ctx context.Context, m janitor.Memory) int64 {
-	if k.o.FileBytes == nil || m.Limit == 0 || m.Data <= m.Limit/100*targetPercent {
+	if m.Limit == 0 || m.Data <= m.Limit/100*targetPercent {
 		return m.Data
 	}
 
-	files, err := k.o.FileBytes(ctx)
-	if err != nil || files == 0 {
+	var files, live int64
+	if k.o.FileBytes != nil {
+		files, _ = k.o.FileBytes(ctx) // 0 after an error
+	}
+	if k.o.LiveBytes != nil {
+		live = k.o.LiveBytes(ctx)
+	}
+	if files+live == 0 {
 		return m.Data
 	}
 
 	primaries, _ := k.o.Janitor.Primaries(ctx)
+	count := int64(max(1, len(primaries)))
+	tenth := m.Limit / 100 * janitor.FilesPercent
 
-	return m.Data - min(files/int64(max(1, len(primaries))), janitor.WithReserves(m.Limit/100*janitor.FilesPercent))
+	return m.Data - min(files/count, janitor.WithReserves(tenth)) - min(live/count, tenth)
 }
 
 // primaryDecision is a Decision for one primary, together with the measurements that it was based on.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"herald/auth"
+	"herald/internal/live"
 	"herald/internal/notify"
 	"herald/internal/publishing/revise"
 	"herald/internal/recipients"
@@ -23,6 +24,7 @@ type WorkspacesDeps struct {
 	Preferences *recipients.Store
 	Topics      *topics.Store
 	Reviser     revise.Reviser
+	Live        *live.Store
 }
 
 // Workspaces returns the module with which backends register workspaces, and remove users from them.
@@ -103,15 +105,20 @@ func (a workspacesAPI) delete(r module.Request, id string) (any, error) {
 	return deleted(warning), a.Store.Delete(r.Context(), id)
 }
 
-// leave removes a user from a workspace. It first stops new notifications from topics and schedules, and then recalls
-// the stored notifications. It removes the user's mutes and preferences last, because they must apply for as long as a
-// notification can arrive.
+// leave removes a user from a workspace. It first stops live updates, and new notifications from topics and schedules, and
+// then recalls the stored notifications. It removes the user's mutes and preferences last, because they must apply for as
+// long as a notification can arrive.
 func (a workspacesAPI) leave(r module.Request, id string) (any, error) {
 	userID, err := r.UserParam()
 	if err != nil {
 		return nil, err
 	}
 	patterns, err := topicPatterns(r)
+	if err != nil {
+		return nil, err
+	}
+
+	err = a.Live.DenyUser(r.Context(), userID, id)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ var layers = [][]string{
 	{"internal/channel"},
 	{"internal/recipients"},
 	{"internal/delivery", "internal/stream"},
-	{"internal/inbox", "internal/login"},
+	{"internal/inbox", "internal/live", "internal/login"},
 	{"internal/pubsub", "internal/queue", "auth", "hub", "limiter", "sessions"},
 	{"internal/notify", "internal/redis", "internal/net", "sdk"},
 	{"internal/base", "patterns/cache", "patterns/lock", "patterns/idempotent", "web"},

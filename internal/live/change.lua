@@ -1,0 +1,36 @@
+-- What the scripts that change a resource's grants share.
+--#include resource.lua
+
+-- The memory of one grant, with its entry in the user's index and its share of the viewers.
+local GRANT_BYTES = 300 + #grantsKey
+
+-- Returns the second in which the grants expire, and their size in the ledger.
+local function footprint()
+  local left = redis.call('PTTL', grantsKey)
+  if left < 0 then
+    return 0, 0
+  end
+  return math.floor((now + left + 500) / 1000), redis.call('ZCARD', grantsKey) * GRANT_BYTES
+end
+
+local oldExpiry, oldSize = footprint()
+
+-- Removes what has ended. As a deletion, this also lets the writes behind it succeed in a full Redis.
+local function removeEnded()
+  redis.call('ZREMRANGEBYSCORE', grantsKey, int(-now), int(2 * now))
+end
+
+-- Begins a new epoch, and tells the nodes whose grants they must read again. With a `prev` of 0, they read all.
+local function newEpoch(epoch, prev, ids)
+  local text = int(math.max(epoch + 1, micros))
+  redis.call('ZADD', grantsKey, text, EPOCH)
+  announce('a ' .. text .. ' 0 ' .. int(prev) .. ' ' .. table.concat(ids, '\n'))
+end
+
+-- Keeps the grants for at least `life` ms, and returns the reply: the outcome, the update's seq, and the footprints
+-- before and after the script.
+local function finish(life, keepUntil)
+  redis.call('PEXPIRE', grantsKey, int(math.max(keepUntil, expirySecond(life)) * 1000 - now))
+  local expiry, size = footprint()
+  return {0, tonumber(redis.call('HGET', updateKey, 'seq') or 0), oldExpiry, oldSize, expiry, size}
+end

@@ -1,0 +1,35 @@
+-- Ends users' access to a resource, and refuses them new grants for a while. Without users, it does that for everybody,
+-- and removes the update. It works in a full Redis.
+--
+-- Reply as of finish, followed by the expiry second and size of a removed update
+--#include change.lua
+--#settings REFUSAL_MS
+
+local ids, members = usersFrom(3)
+local epoch = scoresOf({})
+local refusal = int(-now - REFUSAL_MS)
+
+if #ids == 0 then
+  local update = redis.call('HMGET', updateKey, 'expiry', 'size')
+  redis.call('UNLINK', updateKey, grantsKey, viewersKey, leasesKey)
+  redis.call('ZADD', grantsKey, refusal, EVERYBODY)
+  newEpoch(epoch, 0, ids)
+
+  local reply = finish(REFUSAL_MS, 0)
+  reply[7], reply[8] = tonumber(update[1] or 0), tonumber(update[2] or 0)
+  return reply
+end
+
+removeEnded()
+
+local refusals = {}
+for i, member in ipairs(members) do
+  refusals[2 * i - 1], refusals[2 * i] = refusal, member
+end
+
+redis.call('ZADD', grantsKey, unpack(refusals))
+redis.call('ZREM', viewersKey, unpack(ids))
+redis.call('ZREM', leasesKey, unpack(ids))
+newEpoch(epoch, epoch, ids)
+
+return finish(REFUSAL_MS, oldExpiry)

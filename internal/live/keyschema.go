@@ -1,0 +1,38 @@
+package live
+
+import (
+	"herald/internal/notify"
+	"herald/internal/redis/keyschema"
+)
+
+var (
+	updateFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:update", Type: keyschema.Hash, Ends: keyschema.AfterTime,
+		Doc: "the newest [live update](live.md) of a resource; lasts for its `ttl`",
+	})
+	grantsFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:grants", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "hashes of the users who are allowed or refused, by when that ends; lasts as long as the longest grant",
+	})
+	viewersFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:viewers", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "the users who are viewing a resource, in a stable order; eight seconds",
+	})
+	leasesFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:leases", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "the same users, by when they leave unless a node renews them; eight seconds",
+	})
+	refusedFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<slot>}:refused:<hash of a user>", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "the workspaces in which a user gets no grants after a denial or an erasure; ten seconds",
+	})
+	ledgerFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:bytes", Type: keyschema.Hash, Ends: keyschema.AfterTime,
+		Doc: "an estimate of the memory that live data takes, by the second in which it expires",
+	})
+	indexFamily = keyschema.Declare(keyschema.Family{
+		Name: "user:{id}:live", Type: keyschema.ZSet, Ends: keyschema.AfterTime, Life: notify.MaxGrantTTL + refusalTime,
+		Doc:   "the [live resources](live.md) that the user may have a grant for, by when it ends",
+		Shows: keyschema.Nothing("it lists live grants, which last a day at most"),
+	})
+)

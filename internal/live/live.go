@@ -1,0 +1,139 @@
+// Package live stores live resources: the newest update of each, the grants of the users who may watch it, and its
+// viewers. The backend's routes write them, and package watch reads them for the pages on this node.
+//
+// All keys of a resource are in one hash slot, so one script changes it and announces the change on its channel. The
+// cost of an update does not depend on the number of viewers.
+//
+// A denial must also stop a node that never hears of it. So a resource's grants have an epoch, which changes with each
+// denial, and each update carries the epoch in which it was published. A node sends an update only to the pages whose
+// grants it knows to be valid in that epoch.
+//
+// While Redis is down, every write fails, and the watches wait. Read update.go and access.go first.
+package live
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"herald/internal/notify"
+	"herald/internal/pubsub"
+	"herald/internal/redis/redisx"
+	"herald/limiter"
+)
+
+//go:embed *.lua
+var luaFiles embed.FS
+
+var lua = &redisx.Lua{Name: "live", Files: luaFiles, Defaults: redisx.Settings{"REFUSAL_MS": int(refusalTime.Milliseconds())}}
+
+// Options configures a Store. All fields are required.
+type Options struct {
+	Keys     redisx.Keyspace
+	Timeout  time.Duration // of one call to Redis
+	Bus      *pubsub.Bus
+	Replicas *redisx.Replicas
+	Limiter  *limiter.Limiter // of updates and grants, by API key
+	// MemoryLimit returns how many bytes live data may take, or 0 for no limit.
+	MemoryLimit func(context.Context) int64
+}
+
+// Store reads and changes live resources. It is safe for concurrent use. Its methods fail with redisx.ErrUnavailable if
+// Redis does not respond.
+type Store struct {
+	rdb     redisx.Commands
+	o       Options
+	ledger  ledger
+	batches redisx.Group[*Update]
+
+	updates, denials atomic.Uint64
+}
+
+// New returns a Store. Run must be called.
+func New(rdb redisx.Commands, o Options) *Store {
+	s := &Store{rdb: rdb, o: o}
+	s.ledger = ledger{store: s, pending: map[int64]int64{}, work: make(chan struct{}, 1)}
+	s.batches = redisx.Group[*Update]{
+		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size, Ideal: idealBatch,
+		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,
+	}
+
+	return s
+}
+
+// Counts returns how many updates this node has stored, and how many denials, since it started.
+func (s *Store) Counts() (updates, denials uint64) { return s.updates.Load(), s.denials.Load() }
+
+// Tag returns the name of a resource in Redis, which is also the hash tag of its keys.
+func Tag(t notify.Thing) string {
+	return redisx.Escape(t.Workspace) + pubsub.TagSeparator + redisx.Escape(t.About)
+}
+
+// ThingOf is the inverse of Tag.
+func ThingOf(tag string) (t notify.Thing) {
+	workspace, about, _ := strings.Cut(tag, pubsub.TagSeparator)
+	t.Workspace, _ = redisx.Unescape(workspace)
+	t.About, _ = redisx.Unescape(about)
+
+	return t
+}
+
+// call returns a run of a script that includes resource.lua.
+func (s *Store) call(tag string, userIDs []string, args ...any) redisx.Call {
+	command, channel := s.o.Bus.ResourceChannel(tag)
+
+	args = append([]any{command, channel}, args...)
+	for _, userID := range userIDs {
+		args = append(args, userID)
+	}
+
+	keys := s.o.Keys
+
+	return redisx.Call{
+		Keys: []string{updateFamily.Key(keys, tag), grantsFamily.Key(keys, tag), viewersFamily.Key(keys, tag), leasesFamily.Key(keys, tag)},
+		Args: args,
+	}
+}
+
+// run runs a script once. A caller waits for the reply longer than the script may write; see deadline.
+func (s *Store) run(ctx context.Context, script *redisx.Script, call redisx.Call) *redis.Cmd {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
+	defer cancel()
+
+	return script.Run(ctx, s.rdb, call.Keys, call.Args...)
+}
+
+// runEach is run for several calls.
+func (s *Store) runEach(ctx context.Context, script *redisx.Script, calls []redisx.Call) []*redis.Cmd {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
+	defer cancel()
+
+	return redisx.RunEach(ctx, s.rdb, script.Script, calls)
+}
+
+// deadline returns the time, in Unix ms by Redis's clock, after which a script that is sent now must not write. An update
+// or a grant whose caller has given up could otherwise replace a newer update, or undo a denial. It is 0 while Redis's time
+// is unknown.
+func (s *Store) deadline() int64 {
+	ms, known := s.o.Bus.Clock().At(time.Now().Add(s.o.Timeout + redisx.AnswerTime))
+	if !known {
+		return 0
+	}
+
+	return ms
+}
+
+// ErrFull means that live data has reached its share of Redis's memory.
+var ErrFull = errors.New("live data has reached a tenth of Redis's maxmemory: retry when some has expired, use a shorter ttl, or raise maxmemory")
+
+// The outcomes of update.lua and grant.lua.
+const (
+	outcomeStored = iota
+	outcomeStale
+	outcomeFull
+)

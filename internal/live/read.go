@@ -1,0 +1,146 @@
+package live
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"herald/internal/redis/redisx"
+)
+
+var readScript = lua.Script("live_read", "read.lua")
+
+// MaxReadUsers is how many users one Read may ask about.
+const MaxReadUsers = 500
+
+// Snapshot is a resource at one moment.
+type Snapshot struct {
+	Message          // the stored update; its Seq is 0 if there is none
+	Grants  []Grant  // one for each user who was asked about
+	Viewers *Viewers // nil if none of those users is a viewer
+}
+
+// Grant is what a user may do with a resource.
+type Grant struct {
+	Left    time.Duration // until the grant ends; 0 if the user has none
+	Viewer  bool
+	RetryIn time.Duration // while new grants are refused
+}
+
+// Viewers are the users who are viewing a resource.
+type Viewers struct {
+	Count int      `json:"count"`
+	Users []string `json:"users"` // the first 100
+
+	// Stable is how long the first of them stays listed if no node renews their lease.
+	Stable time.Duration `json:"-"`
+}
+
+// Get returns a resource's update and its viewers.
+func (s *Store) Get(ctx context.Context, tag string) (Snapshot, error) {
+	return s.read(ctx, s.call(tag, nil, 0, true))
+}
+
+// Read subscribes this node to a resource, and then returns its update and some users' grants. It counts those of the users
+// who are viewers as present for the next eight seconds. The update's text is left out if its seq is have.
+func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
+	err := s.o.Bus.FollowResource(ctx, tag)
+	if err != nil {
+		return Snapshot{}, err
+	}
+
+	snapshot, err := s.read(ctx, s.call(tag, userIDs, have, false))
+	if err != nil {
+		return Snapshot{}, err
+	}
+
+	var denied []string
+	var grants []*Grant
+
+	for i := range snapshot.Grants {
+		if grant := &snapshot.Grants[i]; grant.Left == 0 {
+			denied = append(denied, userIDs[i])
+			grants = append(grants, grant)
+		}
+	}
+
+	if len(denied) > 0 {
+		// Ignore an error, because the users are denied either way.
+		waits, _, _ := s.askUsers(ctx, denied, "check", redisx.Escape(ThingOf(tag).Workspace))
+		for i, wait := range waits {
+			grants[i].RetryIn = max(grants[i].RetryIn, wait)
+		}
+	}
+
+	return snapshot, nil
+}
+
+func (s *Store) read(ctx context.Context, call redisx.Call) (Snapshot, error) {
+	reply, err := s.run(ctx, readScript, call).Slice()
+	if err != nil {
+		return Snapshot{}, redisx.Unavailable("read a live resource", err)
+	}
+
+	numbers := listOf[int64](reply[0])
+	now := numbers[0]
+	until := func(ms int64) time.Duration { return time.Duration(max(ms-now, 0)) * time.Millisecond }
+
+	snapshot := Snapshot{Message: Message{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3]}}
+	snapshot.Text, _ = reply[1].(string)
+
+	for _, score := range listOf[int64](reply[2]) {
+		snapshot.Grants = append(snapshot.Grants, Grant{Left: until(score / 2), Viewer: score%2 == 1, RetryIn: until(-score)})
+	}
+
+	if count := numbers[4]; count >= 0 {
+		snapshot.Viewers = &Viewers{Count: int(count), Users: listOf[string](reply[3]), Stable: until(numbers[5])}
+	}
+
+	return snapshot, nil
+}
+
+func listOf[T any](reply any) []T {
+	items, _ := reply.([]any)
+
+	list := make([]T, len(items))
+	for i, item := range items {
+		list[i], _ = item.(T)
+	}
+
+	return list
+}
+
+// The kinds of Message.
+const (
+	Updated       = "u"
+	AccessChanged = "a"
+	ViewerJoined  = "v"
+)
+
+// Message is what the scripts announce on a resource's channel, as "<kind> <epoch> <seq> <prev> <text>".
+type Message struct {
+	Kind  string
+	Epoch int64
+	Seq   int64
+	Prev  int64  // the seq before an update, or the epoch before a change of access
+	Text  string // an update's JSON, or the users whose access has changed, one on each line
+}
+
+// ParseMessage parses a message from a resource's channel. The result shares the payload's memory.
+func ParseMessage(payload string) (m Message, ok bool) {
+	m.Kind, payload, ok = strings.Cut(payload, " ")
+
+	for _, number := range []*int64{&m.Epoch, &m.Seq, &m.Prev} {
+		var field string
+		field, payload, _ = strings.Cut(payload, " ")
+
+		var err error
+		*number, err = strconv.ParseInt(field, 10, 64)
+		ok = ok && err == nil
+	}
+
+	m.Text = payload
+
+	return m, ok
+}

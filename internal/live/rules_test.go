@@ -1,0 +1,354 @@
+package live_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"herald/internal/testing/apptest"
+	"herald/internal/testing/await"
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(redistest.Settled(m), apptest.FasthttpGoroutines()...) }
+
+func TestPageFollowsAResource(t *testing.T) {
+	onEachRedis(t, func(t *testing.T, g *apptest.Gateway) {
+		ana := open(t, g, "ana")
+		if got := ana.watch("ticket:17"); !got.Denied || got.RetryIn != 0 {
+			t.Fatalf("without a grant: %+v", got)
+		}
+
+		call(t, g, "POST", "/live/access", `{"about":"ticket:17","allow":["ana"],"ttl":600}`)
+		call(t, g, "POST", "/live/access", `{"about":"ticket:17","allow":["ana"],"ttl":5}`)
+
+		if got := ana.watch("ticket:17"); got.Denied || got.Seq != 0 || got.Message != nil || got.ExpiresIn < 500_000 {
+			t.Fatalf("with a grant that must not be shortened: %+v", got)
+		}
+
+		call(t, g, "POST", "/live", `{"about":"ticket:17","workspace":"acme","message":"another resource"}`)
+
+		prev := int64(0)
+		for _, step := range []struct {
+			version, message string
+			stale            bool
+		}{
+			{"9007199254740991", "null", false},
+			{"9007199254740991", `"equal"`, true},
+			{"null", `{"a": 1}`, false},
+			{"0", `"lower than the kept version"`, true},
+			{"9007199254740992", "0", false},
+		} {
+			response := call(t, g, "POST", "/live", fmt.Sprintf(`{"about":"ticket:17","version":%s,"message":%s}`, step.version, step.message))
+			if response.Stale != step.stale || (response.Seq > prev) == step.stale {
+				t.Fatalf("%+v: %+v after %d", step, response, prev)
+			}
+			if step.stale {
+				continue
+			}
+
+			if got := ana.next("live"); got.Seq != response.Seq || got.Prev != prev || string(got.Message) != step.message || got.ExpiresIn != 0 {
+				t.Fatalf("%+v: the page got %+v", step, got)
+			}
+			prev = response.Seq
+		}
+
+		if got := call(t, g, "GET", "/live?about=ticket:17", ""); got.Seq != prev || string(got.Message) != "0" {
+			t.Errorf("GET: %+v", got)
+		}
+	})
+}
+
+func TestEachDenialEndsAccessAndRefusesGrants(t *testing.T) {
+	onEachRedis(t, func(t *testing.T, g *apptest.Gateway) {
+		for i, denial := range []struct {
+			method, path, body string
+			coversOthers       bool
+		}{
+			{"POST", "/live/access", `{"about":"NAME","workspace":"acme","allow":["NAME"],"deny":["NAME"]}`, false},
+			{"DELETE", "/live?about=NAME&workspace=acme", "", false},
+			{"DELETE", "/users/NAME/live", "", true},
+			{"DELETE", "/users/NAME/live?workspace=acme", "", true},
+			{"DELETE", "/users/NAME/workspaces/acme", "", true},
+			{"DELETE", "/users/NAME", "", true},
+		} {
+			name := fmt.Sprint("name", i)
+			grant := func(about string) []string {
+				return call(t, g, "POST", "/live/access", fmt.Sprintf(`{"about":%q,"workspace":"acme","allow":[%q]}`, about, name)).Refused
+			}
+			watch := func(about string) reply {
+				p := open(t, g, name)
+				p.send(`{"type":"watch","about":%q,"workspace":"acme"}`, about)
+
+				return p.next("live")
+			}
+
+			if refused := grant(name); len(refused) > 0 || watch(name).Denied {
+				t.Fatalf("%s: no access before the denial", denial.path)
+			}
+
+			call(t, g, denial.method, strings.ReplaceAll(denial.path, "NAME", name), strings.ReplaceAll(denial.body, "NAME", name))
+
+			if refused, got := grant(name), watch(name); !slices.Equal(refused, []string{name}) || !got.Denied || got.RetryIn == 0 {
+				t.Errorf("%s: refused %v, and the watch got %+v", denial.path, refused, got)
+			}
+			if refused, got := grant("new"), watch("new"); (len(refused) > 0) != denial.coversOthers || (got.RetryIn > 0) != denial.coversOthers {
+				t.Errorf("%s: for a new resource, refused %v, and the watch got %+v", denial.path, refused, got)
+			}
+		}
+	})
+}
+
+func TestViewersJoinAndAreDenied(t *testing.T) {
+	onEachRedis(t, func(t *testing.T, g *apptest.Gateway) {
+		call(t, g, "POST", "/live/access", `{"about":"board","allow":["ana","bo"],"viewers":true}`)
+		call(t, g, "POST", "/live/access", `{"about":"board","allow":["hidden"]}`)
+
+		ana, bo := open(t, g, "ana"), open(t, g, "bo")
+		open(t, g, "hidden").watch("board")
+		open(t, g, "ana").watch("board")
+		ana.watch("board")
+
+		if got := ana.next("viewers"); got.Count != 1 || !slices.Equal(got.Users, []string{"ana"}) {
+			t.Fatalf("alone: %+v", got)
+		}
+
+		bo.watch("board")
+		if got := ana.next("viewers"); got.Count != 2 || !slices.Equal(got.Users, []string{"ana", "bo"}) {
+			t.Fatalf("with bo: %+v", got)
+		}
+
+		call(t, g, "POST", "/live/access", `{"about":"board","deny":["bo"]}`)
+		if got := bo.next("live"); !got.Denied {
+			t.Errorf("bo got %+v", got)
+		}
+		if got := ana.next("viewers"); got.Count != 1 {
+			t.Errorf("after the denial: %+v", got)
+		}
+	})
+}
+
+func TestGrantEndsAndViewerLeaves(t *testing.T) {
+	t.Parallel()
+
+	g := apptest.Start(t)
+	call(t, g, "POST", "/live/access", `{"about":"board","allow":["ana"],"viewers":true,"ttl":3}`)
+
+	ana := open(t, g, "ana")
+	if !ana.watch("board").Denied { // it may have ended already on a busy machine
+		if got := ana.next("live"); !got.Denied || got.RetryIn != 0 {
+			t.Errorf("at the grant's end: %+v", got)
+		}
+	}
+
+	await.True(t, "the viewer has left", func() bool { return len(call(t, g, "GET", "/live?about=board", "").Viewers.Users) == 0 })
+}
+
+func TestSlowReaderEndsWithTheNewestUpdateOfEachResource(t *testing.T) {
+	t.Parallel()
+
+	for _, loop := range []string{"on", "off"} {
+		g := apptest.Start(t, "HERALD_EVENT_LOOP="+loop)
+		ana := open(t, g, "ana")
+		newest := map[string]int64{}
+
+		for round := range 4 {
+			for i := range 50 {
+				about := fmt.Sprint("ticket:", i)
+				newest[about] = call(t, g, "POST", "/live", fmt.Sprintf(`{"about":%q,"message":%q}`, about, strings.Repeat("x", 16<<10-2))).Seq
+
+				if round == 0 {
+					call(t, g, "POST", "/live/access", fmt.Sprintf(`{"about":%q,"allow":["ana"]}`, about))
+					ana.send(`{"type":"watch","about":%q}`, about)
+				}
+			}
+		}
+
+		frames := 0
+		for ; len(newest) > 0; frames++ {
+			if got := ana.next("live"); got.Seq == newest[got.About] {
+				delete(newest, got.About)
+			}
+		}
+		if frames == 200 {
+			t.Error("no update was skipped")
+		}
+
+		for range 11 { // more than the invalid frames that close a connection
+			ana.send(`{"type":"watch","about":"one more"}`)
+			if got := ana.next("error"); !strings.Contains(got.Error, "50") || got.About != "one more" {
+				t.Fatalf("the 51st watch: %+v", got)
+			}
+		}
+	}
+}
+
+func TestPollHasAllAnswersAndThenOnlyChanges(t *testing.T) {
+	t.Parallel()
+
+	g := apptest.Start(t, "HERALD_USER_CONNECT_LIMIT=1/1m")
+	poll := func(entries []string) (r reply) {
+		body := `{"watch":[` + strings.Join(entries, ",") + `]}`
+		g.Do("POST", "/poll?wait=0", body, "Authorization: Bearer "+gatewaytest.UserToken("ana")).Decode(t, &r)
+
+		return r
+	}
+
+	var first, later []string
+	for i := range 50 {
+		name := fmt.Sprintf(`"about":"%0128d","workspace":"%s"`, i, strings.Repeat("é", 64))
+		call(t, g, "POST", "/live/access", `{`+name+`,"allow":["ana"]}`)
+		seq := call(t, g, "POST", "/live", `{`+name+`,"message":1}`).Seq
+
+		first = append(first, `{`+name+`}`)
+		later = append(later, fmt.Sprintf(`{%s,"seq":%d,"answered":true}`, name, seq-int64(i/49)))
+	}
+
+	await.True(t, "one poll has 50 answers", func() bool { return len(poll(first).Frames) == 50 })
+	await.True(t, "a later poll has only the update that it lacks", func() bool { return len(poll(later).Frames) == 1 })
+}
+
+func TestLimitsRejectUpdatesAndGrantsButNoDenial(t *testing.T) {
+	t.Parallel()
+
+	g := apptest.Start(t, "HERALD_LIVE_LIMIT=3/1h")
+	call(t, g, "POST", "/live/access", `{"about":"a","allow":["ana","bo"]}`)
+	call(t, g, "POST", "/live", `{"about":"a","message":1}`)
+
+	for _, request := range []struct {
+		path, body string
+		status     int
+		names      string
+	}{
+		{"/live", `{"about":"a","message":2}`, 429, "HERALD_LIVE_LIMIT"},
+		{"/live/access", `{"about":"a","allow":["cy"],"deny":["bo"]}`, 429, "HERALD_LIVE_LIMIT"},
+		{"/live/access", `{"about":"a","deny":["ana"]}`, 200, `"refused":[]`},
+		{"/notify", `{"userId":"ana","message":1}`, 200, "ok"},
+		{"/live", `{"about":"a","message":"` + strings.Repeat("x", 16<<10-1) + `"}`, 413, "16384"},
+		{"/live", `{"about":"a"}`, 400, "message"},
+		{"/live", `{"about":"a","message":1,"version":9007199254740993}`, 400, "version"},
+		{"/live", `{"about":"a","message":1,"ttl":"31d"}`, 400, "ttl"},
+		{"/live", `{"about":"a","message":1,"userId":"ana"}`, 400, "userId"},
+		{"/live/access", `{"about":"a","allow":["ana"],"ttl":"25h"}`, 400, "ttl"},
+		{"/live/access", `{"about":"a","allow":[]}`, 400, "allow"},
+	} {
+		got := g.Backend("POST", request.path, request.body)
+		if got.Status != request.status || !strings.Contains(got.Body, request.names) {
+			t.Errorf("%s %.80s: %d %s", request.path, request.body, got.Status, got.Body)
+		}
+	}
+
+	if !open(t, g, "bo").watch("a").Denied {
+		t.Error("the denial beside a limited grant had no effect")
+	}
+}
+
+func TestLiveDataKeepsToATenthOfTheMemory(t *testing.T) {
+	t.Parallel()
+
+	const maxMemory = 20 << 20
+
+	server := redistest.StartAlone(t, "--maxmemory", fmt.Sprint(maxMemory))
+	rdb := server.Client()
+	g, other := apptest.Start(t, "REDIS_URL="+server.URL()), apptest.Start(t, "REDIS_URL="+server.URL())
+
+	update := func(g *apptest.Gateway, about int) gatewaytest.Answer {
+		return g.Backend("POST", "/live", fmt.Sprintf(`{"about":%d,"message":%q}`, about, strings.Repeat("x", 16<<10-2)))
+	}
+
+	count := 0
+	for count < 1000 && update(g, count).Status == http.StatusOK {
+		count++
+	}
+
+	used := int64(0)
+	for _, key := range rdb.Keys(t.Context(), "live:*").Val() {
+		used += rdb.MemoryUsage(t.Context(), key, 0).Val()
+	}
+	if used > maxMemory/10 || used < maxMemory/20 {
+		t.Errorf("%d updates take %d bytes", count, used)
+	}
+
+	if got := update(g, count); got.Status != http.StatusTooManyRequests || !strings.Contains(got.Body, "backlog_full") {
+		t.Errorf("a new resource: %d %s", got.Status, got.Body)
+	}
+	await.True(t, "another node rejects a new resource", func() bool {
+		count++
+		return update(other, count).Status == http.StatusTooManyRequests
+	})
+	if got := update(g, 0); got.Status != http.StatusOK {
+		t.Errorf("an existing resource: %d %s", got.Status, got.Body)
+	}
+
+	call(t, g, "POST", "/live/access", `{"about":0,"allow":["ana"],"viewers":true}`)
+
+	// A denial works in a full Redis, and makes room.
+	redistest.SetMaxMemory(t, rdb, 100<<10)
+	open(t, g, "ana").watch("0")
+	call(t, g, "POST", "/live/access", `{"about":0,"deny":["bo"]}`)
+	call(t, g, "DELETE", "/users/ana/live", "")
+	for about := range 20 {
+		call(t, g, "DELETE", fmt.Sprint("/live?about=", about), "")
+	}
+
+	redistest.SetMaxMemory(t, rdb, maxMemory)
+	await.True(t, "a new resource fits", func() bool { return update(g, 5000).Status == http.StatusOK })
+
+	for _, key := range rdb.Keys(t.Context(), "*live*").Val() {
+		if rdb.PTTL(t.Context(), key).Val() == -1 {
+			t.Errorf("%s never expires", key)
+		}
+	}
+}
+
+// A Redis Cluster can lose a message without telling the subscriber. Here the denial is written without one.
+func TestDenialThatANodeNeverHeardStopsUpdates(t *testing.T) {
+	t.Parallel()
+
+	server := redistest.StartAlone(t)
+	rdb := server.Client()
+	g := apptest.Start(t, "REDIS_URL="+server.URL())
+
+	call(t, g, "POST", "/live/access", `{"about":"a","allow":["ana","bo"]}`)
+	ana, bo := open(t, g, "ana"), open(t, g, "bo")
+	ana.watch("a")
+	bo.watch("a")
+
+	err := rdb.Eval(t.Context(), `redis.call('ZREM', KEYS[1], string.sub(redis.sha1hex('ana'), 1, 24))
+		return redis.call('ZINCRBY', KEYS[1], 1, '!epoch')`, []string{"live:{/a}:grants"}).Err()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	seq := call(t, g, "POST", "/live", `{"about":"a","message":"secret"}`).Seq
+	if got := ana.next("live"); !got.Denied {
+		t.Errorf("the denied page got %+v", got)
+	}
+	if got := bo.next("live"); got.Seq != seq {
+		t.Errorf("the other page got %+v", got)
+	}
+}
+
+func TestNoUserIDNamesAResource(t *testing.T) {
+	t.Parallel()
+
+	g := apptest.Start(t)
+	call(t, g, "POST", "/live/access", `{"about":"a","allow":["ana"]}`)
+	ana, impostor := open(t, g, "ana"), open(t, g, "!live:/a")
+	ana.watch("a")
+
+	call(t, g, "POST", "/live", `{"about":"a","message":"update"}`)
+	call(t, g, "POST", "/notify", `{"userId":"!live:/a","message":"notification"}`)
+
+	if got := impostor.next("notification"); string(got.Message) != `"notification"` {
+		t.Errorf("the user got %+v", got)
+	}
+	if got := ana.next("live"); string(got.Message) != `"update"` {
+		t.Errorf("the page got %+v", got)
+	}
+}

@@ -1,0 +1,185 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"herald/internal/notify"
+	"herald/internal/redis/redisx"
+	"herald/limiter"
+)
+
+var updateScript = lua.Script("live_update", "update.lua")
+
+// Updates that arrive together share one run of the script.
+const (
+	maxBatch      = 128
+	maxBatchBytes = 256 << 10
+	idealBatch    = 16
+)
+
+// ErrLimited means that a request is over the API key's rate limit. Its Decision has the details.
+var ErrLimited = errors.New("over the live rate limit")
+
+// Update is a request to publish a live update, and its result.
+type Update struct {
+	notify.LiveUpdate
+	Client string // the API key whose rate limit it counts toward
+
+	Decision limiter.Decision
+	Seq      int64 // of the update that is stored now
+	Stale    bool  // the stored update has the same version or a higher one, and was kept
+
+	err error
+}
+
+// size returns the memory that the update takes in Redis. Its allocator rounds up by as much as a quarter.
+func (u *Update) size() int {
+	return 600 + 3*(len(u.About)+len(u.Workspace)) + len(u.Message)*5/4
+}
+
+// Publish stores and announces an update, and waits for the replicas. Besides the errors of Redis, it fails with
+// ErrLimited or ErrFull.
+func (s *Store) Publish(ctx context.Context, u *Update) error {
+	if redisx.Clustered(s.rdb) { // a script can use only one hash slot
+		s.publishBatch(ctx, []*Update{u})
+		return u.err
+	}
+
+	err := s.batches.Do(ctx, u)
+	if err != nil {
+		return err
+	}
+
+	return u.err
+}
+
+// Post is Publish for an event loop, on a single Redis server. The update is sent with the next Flush. done must be quick,
+// and last says whether the update is the last one of its batch.
+func (s *Store) Post(u *Update, done func(err error, last bool)) {
+	s.batches.Post(u, func(err error, last bool) {
+		if err == nil {
+			err = u.err
+		}
+
+		done(err, last)
+	})
+}
+
+// Flush sends the updates that were posted.
+func (s *Store) Flush() { s.batches.Flush() }
+
+// publishBatch publishes updates whose keys one script can use, and stores each result in its update.
+func (s *Store) publishBatch(ctx context.Context, batch []*Update) {
+	ctx = context.WithoutCancel(ctx)
+
+	batch = s.admit(ctx, batch)
+	if len(batch) == 0 {
+		return
+	}
+
+	err := s.store(ctx, batch)
+	for _, u := range batch {
+		if u.err == nil {
+			u.err = err
+		}
+	}
+}
+
+// admit returns the updates that the rate limit admits. It asks once for all updates of an API key, unless they do not fit
+// together.
+func (s *Store) admit(ctx context.Context, batch []*Update) []*Update {
+	if s.o.Limiter.Limit().Off() {
+		return batch
+	}
+
+	byClient := map[string][]*Update{}
+	for _, u := range batch {
+		byClient[u.Client] = append(byClient[u.Client], u)
+	}
+
+	for client, updates := range byClient {
+		decision := s.o.Limiter.Allow(ctx, client, len(updates))
+		oneByOne := !decision.Allowed && len(updates) > 1
+
+		for i, u := range updates {
+			if oneByOne && (i == 0 || decision.Allowed) {
+				decision = s.o.Limiter.Allow(ctx, client, 1)
+			}
+
+			u.Decision = decision
+			if !decision.Allowed {
+				u.err = ErrLimited
+			}
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(batch), func(u *Update) bool { return u.err != nil })
+}
+
+func (s *Store) store(ctx context.Context, batch []*Update) error {
+	bytes := 0
+	for _, u := range batch {
+		bytes += len(u.Message)
+	}
+
+	if !s.o.Bus.Admit(bytes) {
+		release, err := s.o.Bus.Reserve(ctx, bytes)
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
+
+	room, reserve := s.room(ctx)
+	call := redisx.Call{Keys: make([]string, 0, 2*len(batch)), Args: make([]any, 0, 3+6*len(batch))}
+	call.Args = append(call.Args, s.deadline(), room, reserve)
+
+	for _, u := range batch {
+		tag := Tag(u.Thing)
+		command, channel := s.o.Bus.ResourceChannel(tag)
+
+		call.Keys = append(call.Keys, updateFamily.Key(s.o.Keys, tag), grantsFamily.Key(s.o.Keys, tag))
+		call.Args = append(call.Args, command, channel, u.TTL.Milliseconds(), u.Version, u.size(), u.Message)
+	}
+
+	reply, err := s.run(ctx, updateScript, call).Int64Slice()
+	if err != nil {
+		return redisx.Unavailable("publish a live update", err)
+	}
+
+	for i, u := range batch {
+		row := reply[6*i : 6*i+6]
+		u.Seq, u.Stale = row[1], row[0] == outcomeStale
+
+		switch row[0] {
+		case outcomeStored:
+			s.updates.Add(1)
+			s.ledger.replace(row[2:])
+		case outcomeFull:
+			u.err = ErrFull
+		}
+	}
+
+	return s.awaitReplicas(ctx, call.Keys[:1])
+}
+
+func (s *Store) awaitReplicas(ctx context.Context, keys []string) error {
+	if s.o.Replicas.Delay() == 0 {
+		return nil
+	}
+
+	return s.o.Replicas.AwaitKeys(ctx, keys)
+}
+
+// Response returns the body of the response to an update that has succeeded.
+func (u *Update) Response() []byte {
+	body := strconv.AppendInt(append(make([]byte, 0, 64), `{"ok":true,"seq":`...), u.Seq, 10)
+	if u.Stale {
+		body = append(body, `,"stale":true`...)
+	}
+
+	return append(body, '}')
+}

@@ -1,0 +1,221 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/internal/live"
+)
+
+const (
+	maxReads      = 128 // in flight at once
+	retryInterval = time.Second
+
+	// checkInterval is how long a resource may be silent before its watches are checked. A Redis Cluster can lose a
+	// message between two of its servers without telling any subscriber.
+	checkInterval = 30 * time.Second
+)
+
+// suspend stops sending to a watch until Redis has been asked about it. A read that is already in flight does not count.
+func (d *Dispatcher) suspend(w *watch) {
+	w.state = suspended
+	d.enqueue(w)
+}
+
+// enqueue includes a watch in the next read of its resource. The watches of a resource share that read.
+func (d *Dispatcher) enqueue(w *watch) {
+	if w.queued {
+		return
+	}
+
+	r := w.resource
+	waiting, known := d.pending[r]
+	if !known {
+		d.unread = append(d.unread, r)
+	}
+
+	w.queued = true
+	d.pending[r] = append(waiting, w)
+}
+
+func (d *Dispatcher) startReads() {
+	for d.reading < maxReads && len(d.unread) > 0 {
+		r := d.unread[0]
+		d.unread[0] = nil
+		d.unread = d.unread[1:]
+
+		d.startRead(r)
+	}
+
+	if len(d.pending) == 0 && d.unread != nil { // free the memory of a burst
+		d.pending, d.unread = map[*resource][]*watch{}, nil
+	}
+}
+
+func (d *Dispatcher) startRead(r *resource) {
+	waiting := d.pending[r]
+	batch := slices.Clone(waiting[:min(len(waiting), live.MaxReadUsers)])
+	d.pending[r] = waiting[len(batch):]
+
+	batch = slices.DeleteFunc(batch, func(w *watch) bool { return !d.beginCheck(w) })
+	if len(batch) == 0 {
+		d.endRead(r)
+		return
+	}
+
+	have := batch[0].seq
+	userIDs := make([]string, len(batch))
+
+	for i, w := range batch {
+		userIDs[i] = w.client.sock.UserID
+		if w.seq != have {
+			have = 0
+		}
+	}
+
+	d.reading++
+	d.background.Go(func() { // Run waits for it
+		snapshot, err := d.store.Read(d.ctx, r.tag, userIDs, have)
+
+		d.do(func() {
+			d.reading--
+			d.apply(r, batch, snapshot, err)
+			d.endRead(r)
+		})
+	})
+}
+
+// beginCheck reports whether a watch takes part in a read. One that is allowed only has its viewer's lease renewed.
+func (d *Dispatcher) beginCheck(w *watch) bool {
+	w.queued = false
+
+	if w.state != suspended {
+		return w.state == allowed
+	}
+
+	w.unpaid = w.unpaid && !d.admit(w.client.sock.UserID)
+	if w.unpaid {
+		w.resource.wakeBy(d.now)
+		return false
+	}
+
+	// The read replaces what has arrived before it, even if that has a higher seq: a failover may have taken it back.
+	w.missed = w.missed || w.held != nil
+	w.held = nil
+	w.state = checking
+
+	return true
+}
+
+func (d *Dispatcher) endRead(r *resource) {
+	if len(d.pending[r]) == 0 {
+		delete(d.pending, r)
+	} else {
+		d.unread = append(d.unread, r)
+	}
+}
+
+// apply gives the watches of a read its result.
+func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, err error) {
+	if snapshot.Viewers != nil {
+		d.learnViewers(r, snapshot)
+	}
+
+	current := &update{Message: snapshot.Message}
+
+	for i, w := range batch {
+		switch {
+		case w.state != checking:
+			continue
+		case err != nil:
+			w.state = suspended
+			r.wakeBy(d.now + retryInterval)
+		case snapshot.Grants[i].Left == 0:
+			d.deny(w, snapshot.Grants[i].RetryIn)
+		default:
+			d.allow(w, snapshot.Grants[i], current)
+		}
+
+		w.client.signalIfSettled()
+	}
+}
+
+func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {
+	w.state = allowed
+	w.epoch = current.Epoch
+	w.expires = d.now + grant.Left
+	w.viewer = grant.Viewer
+	w.resource.wakeBy(w.expires)
+
+	arrived := w.held // during the read
+	w.held = nil
+
+	// An update's end sends no frame. But if updates were lost, one may have come and expired.
+	changed := current.Seq != w.seq
+	if current.Seq == 0 {
+		changed = w.missed
+	}
+	if changed || w.answer {
+		w.held = current
+	}
+
+	w.missed = false
+	d.flush(w)
+
+	if arrived != nil && arrived.Seq > current.Seq {
+		d.pass(w, arrived)
+	}
+}
+
+func (d *Dispatcher) deny(w *watch, retryIn time.Duration) {
+	frame := fmt.Append(nil, live.ThingOf(w.resource.tag).FrameHead("live"), `,"denied":true`)
+	if retryIn > 0 {
+		frame = fmt.Appendf(frame, `,"retryIn":%d`, retryIn.Milliseconds())
+	}
+
+	w.client.sock.Send("live", append(frame, '}'))
+	d.remove(w)
+}
+
+func (c *client) signalIfSettled() {
+	if c.settled != nil && !slices.ContainsFunc(c.watches, func(w *watch) bool { return w.state != allowed }) {
+		close(c.settled)
+		c.settled = nil
+	}
+}
+
+// wakeBy makes tick look at the resource at the given time, or earlier.
+func (r *resource) wakeBy(at time.Duration) { r.due = min(r.due, at) }
+
+// tick does what has come due: it checks grants that have ended, repeats failed reads, and keeps the viewers current.
+func (d *Dispatcher) tick() {
+	for _, r := range d.resources {
+		if r.due > d.now {
+			continue
+		}
+
+		silent := r.checkAt <= d.now
+		if silent {
+			r.checkAt = d.now + checkInterval
+		}
+
+		r.due = r.checkAt
+		renew := d.viewersAreDue(r)
+
+		for _, w := range r.watches {
+			switch {
+			case w.state == checking:
+			case w.state == suspended || silent || w.expires <= d.now:
+				d.suspend(w)
+			default:
+				r.wakeBy(w.expires)
+				d.sendViewers(w)
+
+				if renew && w.viewer {
+					d.enqueue(w)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,232 @@
+package notify
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// The limits of live resources.
+const (
+	MaxUpdateBytes = 16 << 10 // bytes in the message of a live update
+	MaxWatches     = 50       // resources that one connection watches
+
+	maxVersion     = 1 << 53
+	defaultLiveTTL = time.Hour
+	maxUpdateTTL   = 30 * 24 * time.Hour
+	// MaxGrantTTL is how long a grant can last.
+	MaxGrantTTL = 24 * time.Hour
+)
+
+// LiveUpdate is the body of POST /live.
+type LiveUpdate struct {
+	Thing
+	Message string // JSON
+	Version string // a decimal integer; "" if there is none
+	TTL     time.Duration
+}
+
+// ParseLiveUpdate parses and validates the body of POST /live. Its errors are *FieldError.
+func ParseLiveUpdate(body []byte) (LiveUpdate, error) {
+	u := LiveUpdate{TTL: defaultLiveTTL}
+
+	err := u.parse(body, []string{fieldMessage, "version", "ttl"}, func(name string, value []byte) (err error) {
+		switch {
+		case name == fieldMessage && len(value) > MaxUpdateBytes:
+			return &FieldError{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(value), MaxUpdateBytes), Size: true}
+		case name == fieldMessage:
+			u.Message = string(value)
+			return checkMessage(value)
+		case name == "version":
+			_, err = parseSequence(value)
+			u.Version = string(value)
+		default:
+			u.TTL, err = parseSeconds(value, maxUpdateTTL)
+		}
+
+		return err
+	})
+	if err != nil {
+		return u, err
+	}
+
+	return u, requireField(fieldMessage, u.Message != "")
+}
+
+// LiveAccess is the body of POST /live/access.
+type LiveAccess struct {
+	Thing
+	Allow, Deny []string // user IDs, sorted
+	TTL         time.Duration
+	Viewers     bool
+}
+
+// ParseLiveAccess parses and validates the body of POST /live/access. Its errors are *FieldError.
+func ParseLiveAccess(body []byte) (LiveAccess, error) {
+	a := LiveAccess{TTL: defaultLiveTTL}
+
+	err := a.parse(body, []string{"allow", "deny", "ttl", "viewers"}, func(name string, value []byte) (err error) {
+		switch name {
+		case "allow":
+			a.Allow, err = parseNames(name, value, 0, MaxRecipients)
+		case "deny":
+			a.Deny, err = parseNames(name, value, 0, MaxRecipients)
+		case "ttl":
+			a.TTL, err = parseSeconds(value, MaxGrantTTL)
+		default:
+			a.Viewers, err = parseBool(value)
+		}
+
+		return err
+	})
+	if users := len(a.Allow) + len(a.Deny); err == nil && (users == 0 || users > MaxRecipients) {
+		err = &FieldError{Field: "allow", Problem: fmt.Sprintf("and deny must together name 1 to %d users", MaxRecipients)}
+	}
+
+	return a, err
+}
+
+// Watch is a client's request for the updates of a resource.
+type Watch struct {
+	Thing
+	Seq int64 // of the update that the client has; 0 if it has none
+
+	// An event stream or poll continues the watches of an earlier one with these fields.
+	Answered bool  // the client needs no frame unless something has changed
+	Viewers  int64 // the digest of the viewers that the client knows
+}
+
+// ParseWatches parses and validates the body of POST /events and POST /poll. Its errors are *FieldError.
+func ParseWatches(body []byte) (watches []Watch, _ error) {
+	err := document(body, func(name string, value []byte) error {
+		if name != "watch" {
+			return unknownField("", name, "watch")
+		}
+
+		return elements(value, func(_ int, entry []byte) error {
+			if len(watches) == MaxWatches {
+				return errTooManyWatches
+			}
+
+			w, err := parseWatch(entry)
+			watches = append(watches, w)
+
+			return err
+		})
+	})
+	if err != nil {
+		return nil, inside("watch", err)
+	}
+
+	return watches, nil
+}
+
+var errTooManyWatches = fmt.Errorf("a connection can watch at most %d resources", MaxWatches)
+
+// parseWatch parses a watch or unwatch frame, or an entry of a stream's body. It ignores unknown fields.
+func parseWatch(object []byte) (w Watch, _ error) {
+	err := w.parse(object, nil, func(name string, value []byte) (err error) {
+		switch name {
+		case "seq":
+			w.Seq, err = parseSequence(value)
+		case "answered":
+			w.Answered, err = parseBool(value)
+		case "viewers":
+			w.Viewers, err = parseSequence(value)
+		}
+
+		return err
+	})
+
+	return w, err
+}
+
+// parse reads the resource's name from a JSON object, and passes the other fields to other. It rejects a field that is
+// not in known, unless known is nil. Null counts as absent, except as a message.
+func (t *Thing) parse(object []byte, known []string, other func(name string, value []byte) error) error {
+	seen := make([]string, 0, 8)
+
+	err := document(object, func(name string, value []byte) (err error) {
+		switch {
+		case slices.Contains(seen, name):
+			return repeatedField("", quoteName(name))
+		case isNull(value) && name != fieldMessage:
+			return nil
+		case name == fieldAbout:
+			t.About, err = parseKey(value, MaxAboutBytes)
+		case name == fieldWorkspace:
+			t.Workspace, err = parseKey(value, MaxWorkspaceBytes)
+		case known != nil && !slices.Contains(known, name):
+			return unknownField("", name, append([]string{fieldAbout, fieldWorkspace}, known...)...)
+		default:
+			err = other(name, value)
+		}
+
+		if len(seen) < cap(seen) {
+			seen = append(seen, name)
+		}
+		if err != nil {
+			return asFieldError(name, err)
+		}
+
+		return nil
+	})
+	if err != nil {
+		return asFieldError("", err)
+	}
+
+	return requireField(fieldAbout, t.About != "")
+}
+
+func parseSequence(value []byte) (int64, error) {
+	n, err := strconv.ParseInt(string(value), 10, 64)
+	if err != nil || n < 0 || n > maxVersion {
+		return 0, errors.New("must be an integer from 0 to 2^53")
+	}
+
+	return n, nil
+}
+
+func parseBool(value []byte) (bool, error) {
+	flag, err := parseFlag(value)
+
+	return err == nil && *flag, err
+}
+
+// ParseThingQuery parses a resource from the query parameters about and workspace. Its errors are *FieldError.
+func ParseThingQuery(abouts, workspaces []string) (t Thing, err error) {
+	t.Workspace, err = OptionalWorkspace(workspaces)
+	if err != nil {
+		return t, err
+	}
+
+	t.About, err = requiredLabel(fieldAbout, abouts)
+
+	return t, err
+}
+
+// OptionalWorkspace parses the query parameter workspace, which may be missing but not empty.
+func OptionalWorkspace(values []string) (string, error) {
+	if len(values) == 0 {
+		return "", nil
+	}
+
+	return requiredLabel(fieldWorkspace, values)
+}
+
+// FrameHead returns the beginning of a frame about the resource. The caller adds further fields and the closing brace.
+func (t Thing) FrameHead(frameType string) string {
+	head := appendString([]byte(`{"type":"`+frameType+`","about":`), t.About)
+	if t.Workspace != "" {
+		head = appendString(append(head, `,"workspace":`...), t.Workspace)
+	}
+
+	return string(head)
+}
+
+// TooManyWatchesFrame returns the error frame for a watch beyond MaxWatches.
+func TooManyWatchesFrame(t Thing) []byte {
+	return []byte(t.FrameHead("error") + `,"error":"` + errTooManyWatches.Error() + `"}`)
+}

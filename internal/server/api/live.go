@@ -1,0 +1,172 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"herald/auth"
+	"herald/internal/live"
+	"herald/internal/live/watch"
+	"herald/internal/notify"
+	"herald/internal/server/api/module"
+	"herald/limiter"
+)
+
+var (
+	metricLiveUpdates   = module.NewMetric("live_updates_total", "Live updates that this node has stored and announced.")
+	metricLiveDenials   = module.NewMetric("live_denials_total", "Denials of a live resource that this node has stored.")
+	metricLiveFrames    = module.NewMetric("live_frames_total", "Live updates for one connection each: sent, or skipped for a newer one.", "outcome")
+	metricLiveWatches   = module.NewMetric("live_watches", "Live resources that this node's connections watch, counted for each connection.")
+	metricLiveResources = module.NewMetric("live_resources", "Different live resources that are watched on this node.")
+	metricLiveBytes     = module.NewMetric("live_stored_bytes", "Estimate of the memory that live data takes in Redis, as of this node's last live write.")
+)
+
+// LiveUpdateRoute is the pattern of the route that publishes live updates.
+const LiveUpdateRoute = "POST /live"
+
+// Live returns the module with which backends update live resources, and decide who may watch them.
+func Live(store *live.Store, watches *watch.Dispatcher) module.Module {
+	a, guard := liveAPI{store}, module.Backend(auth.ScopeLive)
+
+	return module.Module{
+		Run: store.Run,
+		Routes: []module.Route{
+			{Pattern: LiveUpdateRoute, Guard: guard, Handle: a.update},
+			{Pattern: "POST /live/access", Guard: guard, Handle: a.access},
+			{Pattern: "GET /live", Guard: guard, Handle: a.get},
+			{
+				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Filters: []string{"about", "workspace"}, Strict: true,
+				Rejects: module.Subset, Narrow: "this route removes the update and denies everybody; for some users, use POST /live/access",
+			},
+			{
+				Pattern: "DELETE /users/:user/live", Guard: guard, Handle: module.OfUser(a.denyUser), Filters: []string{"workspace"}, Strict: true,
+				Rejects: module.Subset, Narrow: "this route denies every resource, or those of a ?workspace=; for one, use POST /live/access",
+			},
+		},
+		Erase:      func(ctx context.Context, userID string) error { return store.DenyUser(ctx, userID, "") },
+		EraseStage: module.Sources,
+		Metrics: func(m module.Metrics) {
+			updates, denials := store.Counts()
+			stats := watches.Stats()
+
+			m.Count(metricLiveUpdates, updates)
+			m.Count(metricLiveDenials, denials)
+			m.Count(metricLiveFrames, uint64(stats.Sent), "sent")
+			m.Count(metricLiveFrames, uint64(stats.Skipped), "skipped")
+			m.Gauge(metricLiveWatches, float64(stats.Watches))
+			m.Gauge(metricLiveResources, float64(stats.Resources))
+			m.Gauge(metricLiveBytes, float64(store.StoredBytes()))
+		},
+		Stats: func(fields map[string]any) {
+			updates, _ := store.Counts()
+			if stats := watches.Stats(); updates > 0 || stats.Sent > 0 {
+				fields["live"] = map[string]any{"resources": stats.Resources, "watches": stats.Watches, "updates": updates}
+			}
+		},
+	}
+}
+
+// ClientName returns the name under which a backend's requests count toward rate limits.
+func ClientName(p auth.Principal) string {
+	if p.Method == auth.MethodAPIKey {
+		return p.Name
+	}
+
+	return string(p.Method) + "@" + p.Name
+}
+
+// LimitReporter is a module.Request whose response can describe a rate limit.
+type LimitReporter interface {
+	// ReportLimit sets the limit's headers. It returns the 429 problem if the request was denied.
+	ReportLimit(limiter.Decision) error
+}
+
+// reportLimit returns err, or the 429 problem if the decision is its cause.
+func reportLimit(r module.Request, decision limiter.Decision, err error) error {
+	if reporter, ok := r.(LimitReporter); ok && !decision.Limit.Off() {
+		return cmp.Or(reporter.ReportLimit(decision), err)
+	}
+
+	return err
+}
+
+type liveAPI struct{ store *live.Store }
+
+func (a liveAPI) update(r module.Request) (any, error) {
+	body, err := r.Body()
+	if err != nil {
+		return nil, err
+	}
+
+	u := &live.Update{Client: ClientName(r.Principal())}
+
+	u.LiveUpdate, err = notify.ParseLiveUpdate(body)
+	if err != nil {
+		return nil, err
+	}
+
+	err = a.store.Publish(r.Context(), u)
+
+	return module.JSON(u.Response()), reportLimit(r, u.Decision, err)
+}
+
+func (a liveAPI) access(r module.Request) (any, error) {
+	body, err := r.Body()
+	if err != nil {
+		return nil, err
+	}
+
+	access, err := notify.ParseLiveAccess(body)
+	if err != nil {
+		return nil, err
+	}
+
+	result, err := a.store.ChangeAccess(r.Context(), ClientName(r.Principal()), access)
+
+	return struct {
+		OK      bool     `json:"ok"`
+		Seq     int64    `json:"seq"`
+		Refused []string `json:"refused"`
+	}{true, result.Seq, append([]string{}, result.Refused...)}, reportLimit(r, result.Decision, err)
+}
+
+func (a liveAPI) get(r module.Request) (any, error) {
+	thing, err := notify.ParseThingQuery(r.Query("about"), r.Query("workspace"))
+	if err != nil {
+		return nil, err
+	}
+
+	snapshot, err := a.store.Get(r.Context(), live.Tag(thing))
+
+	return struct {
+		Seq     int64           `json:"seq"`
+		Message json.RawMessage `json:"message,omitempty"`
+		Viewers *live.Viewers   `json:"viewers"`
+	}{snapshot.Seq, json.RawMessage(snapshot.Text), snapshot.Viewers}, err
+}
+
+type okResponse struct {
+	OK bool `json:"ok"`
+	warned
+}
+
+func (a liveAPI) remove(r module.Request) (any, error) {
+	thing, err := notify.ParseThingQuery(r.Query("about"), r.Query("workspace"))
+	if err != nil {
+		return nil, err
+	}
+
+	module.WroteTo(r) // the store waits for the replicas
+
+	return okResponse{OK: true}, a.store.Remove(r.Context(), thing)
+}
+
+func (a liveAPI) denyUser(r module.Request, userID string) (any, error) {
+	workspace, err := notify.OptionalWorkspace(r.Query("workspace"))
+	if err != nil {
+		return nil, err
+	}
+
+	return okResponse{true, warnOfUser(userID)}, a.store.DenyUser(r.Context(), userID, workspace)
+}
