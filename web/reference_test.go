@@ -154,6 +154,7 @@ func browserReference(t *testing.T) string {
 	page.section("## Types", paragraphs(typesIntroduction))
 	for _, name := range []string{
 		"Notification", "EventGroup", "Actor", "Query", "Page", "Mute", "Hello", "Gap", "Read", "StateChange", "Clear", "Preferences",
+		"LiveOptions", "LiveUpdate", "Viewers",
 	} {
 		page.section("### "+name, paragraphs(typedef(name).text), typedef(name).list("property"))
 	}

@@ -21,17 +21,19 @@ var (
 	sourceMapLine = []byte("//# sourceMappingURL=")
 )
 
+// noteURL is JavaScript that lists a module's URL for $$refresh.
+const noteURL = `(globalThis.$$urls??=new Set).add(import.meta.url);`
+
 // versionedImport is JavaScript that defines $$load, which linkModule substitutes for dynamic import() calls. "$$load"
-// is as long as "import", so source maps stay correct.
+// is as long as "import", so source maps stay correct. A module that imports herald.js shares that module's copy.
 //
 // A failed import may mean that the gateway was updated. Reloading the page would not help, because the browser would
 // reuse its cached scripts. So after a failure, $$refresh fetches the page's unversioned scripts (listed in $$urls)
 // again, which updates the browser's cache. Translations such as inbox-de.js are only data, so $$load falls back to any
-// version of them.
-const versionedImport = `(globalThis.$$urls??=new Set).add(import.meta.url);` +
-	`function $$refresh(){for(let u of globalThis.$$urls??[])u.includes("?v=%[1]s")||fetch(u,{cache:"reload"}).catch(()=>{})}` +
-	`function $$load(u){return import(u+"?v=%[1]s").then(m=>{if(m.v%[1]s)return m;throw Error(u+": another version")})` +
-	`.catch(e=>{$$refresh();if(/(inbox|preferences)-/.test(u))return import(u);throw e})}`
+// version of them. Browsers remember a failed import by its URL, so the next attempt gets a new fragment.
+const versionedImport = `export function $$refresh(){for(let u of globalThis.$$urls??[])u.includes("?v=%[1]s")||fetch(u,{cache:"reload"}).catch(()=>{})}` +
+	`export function $$load(u){return import(u+"?v=%[1]s"+($$load[u]??"")).then(m=>{if(m.v%[1]s)return m;throw Error(u+": another version")})` +
+	`.catch(e=>{$$refresh();$$load[u]="#"+Date.now();if(/(inbox|preferences)-/.test(u))return import(u);throw e})}`
 
 // preloader is JavaScript that defines $$preload, which uses web/inbox/preload.js to fetch the inbox modules that the
 // page has not loaded yet. The inbox's HTML element calls $$preload once it has loaded its badge count. A timer also
@@ -114,7 +116,13 @@ func linkModule(module []byte, version string) []byte {
 
 	if bytes.Contains(code, []byte(`import("./`)) {
 		code = bytes.ReplaceAll(code, []byte(`import("./`), []byte(`$$load("./`))
-		added = fmt.Appendf(added, versionedImport, version)
+		added = append(added, noteURL...)
+
+		if bytes.Contains(added, []byte(`"./herald.js?`)) {
+			added = fmt.Appendf(added, `import{$$load,$$refresh}from"./herald.js?v=%s";`, version)
+		} else {
+			added = fmt.Appendf(added, versionedImport, version)
+		}
 	}
 
 	if bytes.Contains(code, []byte("$$preload(")) {

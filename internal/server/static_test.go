@@ -105,8 +105,8 @@ func TestScriptsAreSmall(t *testing.T) {
 	if first > 36_000 {
 		t.Errorf("a first visit loads %d bytes, more than 36,000", first)
 	}
-	if all > 101_000 {
-		t.Errorf("all scripts have %d bytes, more than 101,000", all)
+	if all > 103_500 {
+		t.Errorf("all scripts have %d bytes, more than 103,500", all)
 	}
 }
 

@@ -18,7 +18,7 @@ const shortName = (name) => (declared.includes(name) ? `--_${declared.indexOf(na
 /** The inbox imports the client by the package's name. In dist/ and at the gateway they are neighbours. */
 const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /^herald-client/}, ({path}) => ({path: path === 'herald-client' ? './herald.js' : `./${basename(path)}.js`, external: true}));
-  onResolve({filter: /^\.\/(results|words-file)\.js$/}, ({path}) => ({path, external: true}));
+  onResolve({filter: /^\.\/(results|words-file|live)\.js$/}, ({path}) => ({path, external: true}));
   onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
     // esbuild keeps the spaces in custom properties. No string or selector in these files needs one that this removes.
@@ -84,6 +84,7 @@ const internalToClient = [
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
   'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
+  'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'socket', 'sync',
   'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 
@@ -107,23 +108,38 @@ async function shrink(format, {outputFiles}) {
   return shrunk;
 }
 
-const bundle = async (format, entryPoints, alsoInternal = [], options = {}) => shrink(format, await build({
+const compile = (format, entryPoints, alsoInternal = [], options = {}) => build({
   absWorkingDir: here, entryPoints, format,
   outdir: 'dist', write: false, // the source maps must not depend on where the files are written
   bundle: true, minify: true, sourcemap: true, target: 'es2022', charset: format === 'esm' ? 'utf8' : 'ascii', // modules are always UTF-8
   mangleProps: new RegExp(`^(${[...internal, ...alsoInternal].join('|')})$`),
   external: ['react'], plugins: [neighbours, shortSource], ...options,
-}));
+});
+const bundle = async (format, ...rest) => shrink(format, await compile(format, ...rest));
+
+// live.js works on the client's own objects, so it must use the same short names.
+const clientNames = [...internalToClient, ...privateStates];
+const client = await compile('esm', {herald: 'src/bundle.js'}, clientNames, {mangleCache: {}});
+
+// So must on-demand.js for what it shares with inbox.js.
 const besideHerald = {plugins: [shared, neighbours, shortSource]};
+const sharedWithOnDemand = ['archiveRead', 'attach', 'draw', 'extras', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate', 'revise', 'selection', 'stacked'];
+const inbox = await compile('esm', {inbox: '../inbox/inbox.js'}, [
+  'connection', 'current', 'cut', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',
+  ...sharedWithOnDemand,
+], {...besideHerald, mangleCache: {}});
+
+const internalToParts = [
+  'admit', 'end', 'entryFor', 'holds', 'informed', 'markEach', 'moves', 'navigated', 'notePause', 'pointed', 'pointer', 'rank', 'reaction',
+  'resting', 'saved', 'scrolled', 'settle', 'tooSoonForKey',
+];
+
 const outputFiles = [
-  ...await bundle('esm', {herald: 'src/bundle.js'}, [...internalToClient, ...privateStates]),
-  ...await bundle('esm', {inbox: '../inbox/inbox.js'}, [
-    'connection', 'current', 'cut', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',
-  ], besideHerald),
-  ...await bundle('esm', {react: '../inbox/react.js', 'on-demand': '../inbox/on-demand.js'}, [
-    'admit', 'end', 'entryFor', 'holds', 'informed', 'markEach', 'moves', 'navigated', 'notePause', 'pointed', 'pointer', 'rank', 'reaction',
-    'resting', 'saved', 'scrolled', 'settle', 'tooSoonForKey',
-  ]),
+  ...await shrink('esm', client),
+  ...await bundle('esm', {live: 'src/live.js'}, clientNames, {mangleCache: client.mangleCache}),
+  ...await shrink('esm', inbox),
+  ...await bundle('esm', {'on-demand': '../inbox/on-demand.js'}, [...internalToParts, ...sharedWithOnDemand], {mangleCache: inbox.mangleCache}),
+  ...await bundle('esm', {react: '../inbox/react.js'}, internalToParts),
   ...await bundle('esm', {push: 'src/push.js'}, ['gateway', 'script'], besideHerald),
   ...await bundle('esm', {preferences: '../inbox/preferences.js'}, ['chooseWorkspace', 'endSchedule', 'flushed', 'identity', 'onlyBy', 'setOptions'], besideHerald),
   ...await bundle('esm', {

@@ -23,7 +23,11 @@ export class Announcer {
 
   /** @param {Notification} n */
   add(n) {
-    if (!selects({workspace: this.#view.host.workspace}, n)) return;
+    const {host, presenter} = this.#view;
+    if (!selects({workspace: host.workspace}, n)) return;
+
+    // An ephemeral notification without a text is data for the page's own code.
+    if (!n.id && 'json' in presenter.contentOf(n)) return;
 
     this.#arrived.push(n);
     this.#timer ||= setTimeout(() => this.#announce(), Math.max(0, this.#announcedAt + PAUSE - Date.now()));

@@ -79,7 +79,7 @@ export function contentOf(n, renderers) {
 /**
  * @param {any} said a message, or what a renderer has made of it
  * @param {Content['group']} group
- * @returns {Content}
+ * @returns {Content & {json?: true}} `json`: there is nothing to show but the message's JSON
  */
 function contentIn(said, group) {
   if (typeof said === 'string') return {text: said, group};
@@ -92,7 +92,7 @@ function contentIn(said, group) {
       .map((a) => ({id: a.id, label: plain(a.label) ?? a.id, url: plain(a.url)})),
     group: Array.isArray(group?.actors) ? group : undefined,
   };
-  return content.title ?? content.text ? content : {...content, text: JSON.stringify(said ?? null).slice(0, LONGEST)};
+  return content.title ?? content.text ? content : {...content, json: true, text: JSON.stringify(said ?? null).slice(0, LONGEST)};
 }
 
 /** @param {unknown} value */

@@ -232,6 +232,84 @@ export function useViewing(herald, about, {workspace} = {}) {
 }
 
 /**
+ * @template [Value=any]
+ * @typedef {{message?: Value, seq?: number, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
+ */
+
+const notWatched = /** @type {LiveState} */ ({denied: false});
+
+/**
+ * Watches a live resource for as long as the component is mounted. It works like the client's `live()` method.
+ *
+ * The hook returns an object with these properties:
+ *
+ * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
+ *   have through `since`, and after a denial or a logout.
+ * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
+ * - `denied`: Whether the user has no access, or the resource can't be watched.
+ * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
+ *
+ * React may render only the last of several updates. To handle each one, or to learn of skipped ones, use `onUpdate`.
+ *
+ * @template [Value=any]
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
+ *   watches nothing.
+ * @param {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} [options]
+ *   `workspace`, `since` and `renew` are the same as in `LiveOptions`. `onUpdate` is called with each `LiveUpdate`. The
+ *   hook always calls the newest functions, and reads `since` only when it begins to watch a resource.
+ * @returns {LiveState<Value>}
+ */
+export function useLive(herald, about, options = {}) {
+  const workspace = idOf(options.workspace);
+  const newest = useRef(options);
+  useBeforePaint(() => { newest.current = options; });
+  useFilteredAcks(herald, workspace);
+
+  const store = useMemo(() => {
+    let state = /** @type {LiveState<Value>} */ (notWatched);
+    return {
+      /** @param {() => void} changed */
+      subscribe(changed) {
+        if (!herald || (!about && about !== 0)) return () => {};
+
+        const set = (/** @type {LiveState<Value>} */ next) => {
+          state = next;
+          changed();
+        };
+        const start = (/** @type {number|undefined} */ since) => herald.live(about, (update) => {
+          set({message: update.message, seq: update.seq, viewers: state.viewers, denied: false});
+          newest.current.onUpdate?.(update);
+        }, {
+          workspace,
+          since,
+          renew: newest.current.renew && (() => newest.current.renew?.()),
+          denied: (error) => set({denied: true, error}),
+          viewers: (viewers) => set({...state, viewers}),
+        });
+
+        // A logout stops the watch, but the component may stay mounted for the next login.
+        let stop = /** @type {(() => void)|undefined} */ (start(newest.current.since));
+        const offs = [
+          herald.on('clear', () => {
+            stop?.();
+            stop = undefined;
+            set(notWatched);
+          }),
+          herald.on('open', () => { stop ??= start(undefined); }),
+          () => stop?.(),
+        ];
+
+        return () => offs.forEach((off) => off());
+      },
+      snapshot: () => state,
+    };
+  }, [herald, about, workspace]);
+
+  return useSyncExternalStore(store.subscribe, store.snapshot, () => notWatched);
+}
+
+/**
  * Tells you whether the user has muted a resource, and lets you change that.
  *
  * The hook returns an object with these properties:

@@ -184,6 +184,36 @@ export class Client extends Emitter {
   }
 
   /**
+   * Watches a live resource, and calls your handler with its current state and then with each update. Your backend must
+   * have granted the user access. Returns a function that stops watching. A logout, a different user and `close()` stop
+   * it too.
+   *
+   * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. A tab
+   * that has been hidden for ten seconds stops watching, and catches up when it is shown.
+   *
+   * All of a browser's tabs together can watch 50 resources. The client loads the file `live.js` when a tab first calls
+   * this method.
+   *
+   * @template [Value=any]
+   * @param {string|number} about Your name for the resource, such as `ticket:17`.
+   * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, seq, missed}`.
+   * @param {import('./types.js').LiveOptions} [options] The resource's `workspace`, the `since` that your page already
+   *   has, and the functions `renew`, `denied` and `viewers`.
+   * @returns {() => void}
+   */
+  live(about, handler, options) {
+    const tab = this.#tab;
+    const call = /** @type {import('./tab.js').LiveCall} */ ([about, handler, {...options}]);
+    tab.liveCalls.add(call);
+    tab.loadLive();
+
+    return () => {
+      tab.liveCalls.delete(call);
+      tab.liveModule?.sync();
+    };
+  }
+
+  /**
    * Mutes a resource, so that the user gets no more notifications about it. If the gateway doesn't save the mute, the
    * promise rejects with an error that has a `status`. If the client is offline, it doesn't send the request later.
    *

@@ -69,13 +69,14 @@ export class Connection {
   #blocked = 0; // signs that a proxy blocks it; at 2 the next one is tried
   #climbAt = 0; // Date.now() when the best transport is tried again; 0: not decided
 
-  // One attempt, or connection. Aborting #run ends every callback that belongs to it.
-  #run = new AbortController();
+  // One attempt, or connection. Aborting run ends every callback that belongs to it.
+  run = new AbortController();
+  link = new AbortController(); // ends only the transport, which live-http.js may replace during a run
   #timer = /** @type {any} */ (0); // connecting: deadline; open: next tick; waiting: next attempt
   #ticketed = false; // it used the ticket
-  #send = /** @type {((frame: object) => void)|void} */ (undefined);
-  #outboxes = /** @type {Outbox[]} */ ([]); // without #send: for other frames, and for acks, which must not delay them
-  #openedAt = 0; // 0: no hello yet
+  socket = /** @type {((frame: object) => void)|void} */ (undefined);
+  #outboxes = /** @type {Outbox[]} */ ([]); // without socket: for other frames, and for acks, which must not delay them
+  openedAt = 0; // 0: no hello yet
   #interval = 0; // ms between pings while the page is hidden
   #bye = /** @type {any} */ (undefined);
   #heardAt = 0;
@@ -133,7 +134,7 @@ export class Connection {
 
   /** The browser says that it is offline. A gateway on this machine may answer all the same. */
   async offline() {
-    const {signal} = this.#run;
+    const {signal} = this.run;
     if (this.#phase === 'open' && !await this.#o.gateway.reach(1_500) && !signal.aborted) this.#retry('The network is offline.');
   }
 
@@ -144,8 +145,8 @@ export class Connection {
    */
   send(frame) {
     if (this.#phase !== 'open') return;
-    if (this.#send) this.#write(frame);
-    else (this.#outboxes[Number(frame.type === 'ack')] ??= new Outbox(this.#o, this.#run.signal)).add(frame);
+    if (this.socket) this.#write(frame);
+    else (this.#outboxes[Number(frame.type === 'ack')] ??= new Outbox(this.#o, this.run.signal)).add(frame);
   }
 
   /**
@@ -154,13 +155,13 @@ export class Connection {
    * @param {string|undefined} token
    */
   extend(token) {
-    if (this.#phase === 'open' && this.#send && token && token !== this.#token) this.#write({type: 'token', token: this.#token = token});
+    if (this.#phase === 'open' && this.socket && token && token !== this.#token) this.#write({type: 'token', token: this.#token = token});
   }
 
   async #dial() {
     this.#halt();
-    const {signal} = this.#run;
-    const {env, gateway, transports, token, position, changed, WebSocket = env.WebSocket} = this.#o;
+    const {signal} = this.run;
+    const {token, changed} = this.#o;
     this.#attempt++;
     this.#phase = 'connecting';
     changed({state: 'connecting'});
@@ -179,14 +180,27 @@ export class Connection {
     }
     this.#after(HELLO_TIME, () => this.#probe(2));
     try {
-      this.#send = transports[this.#rung]({
-        env, gateway, signal, WebSocket, since: position(), ...this.#credentials(),
-        heard: (frame) => signal.aborted || this.#heard(frame),
-        ended: (end) => signal.aborted || this.#ended(end),
-      });
+      this.socket = this.carry(this.link);
     } catch (err) { // a token that is no valid subprotocol, or an invalid URL
       this.#close(/** @type {Error} */ (err).message);
     }
+  }
+
+  /**
+   * Starts the current transport.
+   *
+   * @param {AbortController} link ends it
+   * @param {Partial<import('./transports.js').Attempt>} [overrides]
+   */
+  carry({signal}, overrides) {
+    const {env, gateway, transports, position, WebSocket = env.WebSocket} = this.#o;
+
+    return transports[this.#rung]({
+      env, gateway, signal, WebSocket, since: position(), ...this.#credentials(),
+      heard: (frame) => signal.aborted || this.heard(frame),
+      ended: (end) => signal.aborted || this.ended(end),
+      ...overrides,
+    });
   }
 
   #credentials() { return this.#ticketed ? {ticket: this.#ticket} : {token: this.#token}; }
@@ -198,28 +212,28 @@ export class Connection {
    * @param {number} blocked how sure it is then that a proxy is the cause
    */
   async #probe(blocked) {
-    const {signal} = this.#run;
+    const {signal} = this.run;
     const {env, gateway, position} = this.#o;
     const {ticket, token} = /** @type {{ticket?: string, token?: string}} */ (this.#credentials());
     env.clearTimeout(this.#timer);
     try {
       const answer = await gateway.ask(gateway.url('ws', {since: position(), ticket}), token, {ms: GRACE, signal});
-      if (!signal.aborted && !this.#openedAt) this.#ended(answer.status === 426 ? {blocked} : answer);
+      if (!signal.aborted && !this.openedAt) this.ended(answer.status === 426 ? {blocked} : answer);
     } catch {
       const origin = env.location?.origin;
       const foreign = !signal.aborted && origin && !gateway.base.startsWith(origin) && await gateway.reach(GRACE);
-      if (signal.aborted || this.#openedAt) return;
+      if (signal.aborted || this.openedAt) return;
       this.#retry(foreign ? `${gateway.base} does not allow requests from this page. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
     }
   }
 
   /** @param {import('./transports.js').End} [end] */
-  #ended({code: ended = 0, status, reason, retryAfter, blocked = 0} = {}) {
+  ended({code: ended = 0, status, reason, retryAfter, blocked = 0} = {}) {
     const {retryAfterMs, ...bye} = this.#bye ?? {}; // a close frame may be lost behind its bye
     const code = status ?? (ended >= 4000 ? ended : bye.code ?? ended);
     const said = reason || bye.reason || (code ? `the connection ended with code ${code}` : 'The connection was lost.');
     const family = Math.floor(code / 100);
-    if (!this.#openedAt && !blocked && !status && family < 40) return this.#probe(1);
+    if (!this.openedAt && !blocked && !status && family < 40) return this.#probe(1);
     const {lost} = this;
     if (lost && !this.#ticketed && [401, 4001, 4002].includes(code)) {
       const left = lost.until - Date.now(); // a tab that has taken over may have been early
@@ -237,8 +251,8 @@ export class Connection {
     if (family === 41 || code === 429 || code === 503) {
       return this.#retry(said, code, retryAfterMs ?? retryAfter ?? BACKOFF_MIN + this.#backoff(), true);
     }
-    const cut = this.#openedAt && Date.now() - this.#openedAt < STABLE ? 1 : 0;
-    this.#blocked = this.#openedAt && !cut ? 0 : this.#blocked + blocked + cut;
+    const cut = this.openedAt && Date.now() - this.openedAt < STABLE ? 1 : 0;
+    this.#blocked = this.openedAt && !cut ? 0 : this.#blocked + blocked + cut;
     if (this.#blocked >= 2) {
       this.#blocked = this.#climbAt = 0;
       this.#rung = (this.#rung + 1) % this.#o.transports.length;
@@ -278,7 +292,7 @@ export class Connection {
   #retry(reason, code, wait = this.#backoff(), demanded = false) {
     if (demanded && this.#attempt > 1) wait = Math.max(wait, this.#backoff());
     this.#halt();
-    const {signal} = this.#run;
+    const {signal} = this.run;
     this.#phase = 'waiting';
     this.#notBefore = demanded ? Date.now() + wait : 0;
     this.#o.changed({state: 'waiting', reason, code: code || undefined, retryInMs: wait});
@@ -300,12 +314,14 @@ export class Connection {
   /** Ends the attempt. The close event of a dead connection can take a minute: nothing waits for it. */
   #halt() {
     const {env} = this.#o;
-    this.#run.abort();
-    this.#run = new AbortController();
+    this.run.abort();
+    this.run = new AbortController();
+    this.link.abort();
+    this.link = new AbortController();
     env.clearTimeout(this.#timer);
-    this.#send = this.#bye = undefined;
+    this.socket = this.#bye = undefined;
     this.#outboxes = [];
-    this.#openedAt = this.#askedAt = 0;
+    this.openedAt = this.#askedAt = 0;
   }
 
   /**
@@ -325,14 +341,14 @@ export class Connection {
   }
 
   /** @param {any} [frame] */
-  #heard(frame) {
+  heard(frame) {
     this.#askedAt = 0;
     this.#heardAt = Date.now();
     if (!frame || frame.type === 'pong' || frame.type === 'error') return;
     if (frame.type === 'bye') this.#bye = frame;
     else if (frame.type === 'hello') this.#opened(frame);
     else if (frame.type === 'ticket') this.#keep(frame.ticket);
-    else if (this.#openedAt) this.#o.heard(frame);
+    else if (this.openedAt) this.#o.heard(frame);
   }
 
   /** @param {string} ticket */
@@ -342,7 +358,7 @@ export class Connection {
   #opened(hello) {
     const now = Date.now();
     this.#phase = 'open';
-    this.#openedAt = this.#pingedAt = now;
+    this.openedAt = this.#pingedAt = now;
     this.#interval = (hello.ping || 25) * 1000;
     this.#refused.clear();
     this.lost = undefined;
@@ -364,7 +380,7 @@ export class Connection {
     const patience = visible ? GRACE : every + GRACE;
     if (this.#askedAt && now - this.#askedAt >= patience) return this.#retry('The gateway does not answer.');
     // Without a way to send, the gateway's own heartbeat has to arrive.
-    if (!this.#send && now - this.#heardAt >= 2 * this.#interval) return this.#retry('The connection is silent.');
+    if (!this.socket && now - this.#heardAt >= 2 * this.#interval) return this.#retry('The connection is silent.');
     if (this.#climbAt && now >= this.#climbAt) {
       this.#climb();
       return this.#dial();
@@ -378,15 +394,15 @@ export class Connection {
   }
 
   async #ping() {
-    const {signal} = this.#run;
+    const {signal} = this.run;
     this.#pingedAt = Date.now();
     this.#askedAt ||= this.#pingedAt;
-    if (this.#send) return this.#write({type: 'ping'});
+    if (this.socket) return this.#write({type: 'ping'});
     if (await this.#o.gateway.reach(GRACE) && !signal.aborted) this.#askedAt = 0;
   }
 
   /** @param {object} frame */
   #write(frame) {
-    if (this.#send && JSON.stringify(frame).length <= MAX_FRAME) this.#send(frame);
+    if (this.socket && JSON.stringify(frame).length <= MAX_FRAME) this.socket(frame);
   }
 }

@@ -74,7 +74,7 @@ export class Gateway {
    */
   ask(url, token, {ms = 10_000, signal, body, method, cache} = {}) {
     return this.#within(ms, signal, async (within) => {
-      const keepalive = Boolean(body || method); // a change outlives the page
+      const keepalive = !signal && Boolean(body || method); // a change outlives the page
       const res = await this.fetch(url, token, {signal: within, method, cache, keepalive, ...(body && {method: 'POST', body: JSON.stringify(body)})});
       return refusal(res, await res.json().catch(() => null));
     });

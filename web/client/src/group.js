@@ -86,10 +86,10 @@ const isRejection = ({state, code = 0}) => (state === 'closed' ? code <= 4001 : 
  */
 export class Group {
   election;
+  channel;
+  role;
 
   #tab;
-  #channel;
-  #role;
 
   #state = /** @type {GroupState} */ ('idle'); // changed by #transition
   #timer = /** @type {any} */ (0); // resigning, yielding: its end; waiting for the lock: the next check of the leader
@@ -137,20 +137,20 @@ export class Group {
    */
   constructor(tab, name) {
     this.#tab = tab;
-    this.#channel = new Channel(tab.env, name, () => this.leads, (message) => this.#receive(message));
-    this.#role = new Role(tab.env.navigator.locks, name, (held) => this.#transition(held ? 'lockGranted' : 'lockLost'), () => tab.stopSharing());
-    this.election = new ToastElection(tab, name, this.#channel);
+    this.channel = new Channel(tab.env, name, () => this.leads, (message) => this.#receive(message));
+    this.role = new Role(tab.env.navigator.locks, name, (held) => this.#transition(held ? 'lockGranted' : 'lockLost'), () => tab.stopSharing());
+    this.election = new ToastElection(tab, name, this.channel);
 
     // A tab that is connected begins as `joining`, a closed one as `idle`, any other as `following`.
     const {state} = tab.status;
     if (state === 'open') this.#state = 'detached';
-    if (state === 'closed') this.#channel.post({'ask': true});
+    if (state === 'closed') this.channel.post({'ask': true});
     else this.#transition(state === 'open' ? 'open' : 'start');
   }
 
   get leads() { return this.#in('leading', 'resigning'); }
 
-  get #hasConnection() { return this.leads || this.#in('joining', 'handingOver', 'yielding', 'detached'); }
+  get hasConnection() { return this.leads || this.#in('joining', 'handingOver', 'yielding', 'detached'); }
 
   /** @param {GroupState[]} states */
   #in(...states) { return states.includes(this.#state); }
@@ -170,6 +170,7 @@ export class Group {
 
     this.#state = to;
     this.#catchUp = undefined;
+    this.#tab.liveModule?.sync();
 
     switch (to) {
       case 'following':
@@ -212,7 +213,7 @@ export class Group {
 
       case 'idle':
         this.#giveUpLock();
-        if (from === 'resigning') this.#channel.post({'ask': true}); // as the leader, it has ignored any new login
+        if (from === 'resigning') this.channel.post({'ask': true}); // as the leader, it has ignored any new login
         break;
 
       case 'detached':
@@ -226,7 +227,7 @@ export class Group {
 
       case 'left':
         this.#giveUpLock();
-        this.#channel.close();
+        this.channel.close();
         break;
     }
   }
@@ -238,7 +239,7 @@ export class Group {
     const {state} = this.#tab.status;
     this.#postStatus();
     if (state === 'open') this.election.recover();
-    if (state === 'closed') this.#echoAtClose = this.#channel.echoSent;
+    if (state === 'closed') this.#echoAtClose = this.channel.echoSent;
     if (this.#tab.credentials && isRejection(this.#tab.status)) this.#ownHello = false; // it must not live on another tab's token
 
     this.#transition(state);
@@ -271,30 +272,30 @@ export class Group {
    * @param {number|undefined} at the position before it
    */
   relay(frame, at) {
-    if (this.leads) this.#channel.post({frame, at});
+    if (this.leads) this.channel.post({frame, at});
   }
 
   /** @param {import('./outbox.js').Frame} frame for the gateway */
   send(frame) {
-    if (this.#hasConnection) this.#tab.connection.send(frame);
-    else this.#channel.post({send: frame});
+    if (this.hasConnection) this.#tab.connection.send(frame);
+    else this.channel.post({send: frame});
   }
 
   /** Makes the leader connect again, with the credentials that it has now. */
-  doubt() { this.#channel.post({'doubt': true}); }
+  doubt() { this.channel.post({'doubt': true}); }
 
   /** @param {import('./connection.js').Lost} lost whichever tab connects next must know it */
-  sessionEnded(lost) { this.#channel.post({lost}); }
+  sessionEnded(lost) { this.channel.post({lost}); }
 
   // The lock.
 
   #waitForLock() {
-    this.#role.ask();
+    this.role.ask();
     this.#checkLeader();
   }
 
   #giveUpLock() {
-    this.#role.leave();
+    this.role.leave();
     this.#tab.env.clearTimeout(this.#timer);
   }
 
@@ -305,14 +306,14 @@ export class Group {
   #checkLeader() {
     const {env} = this.#tab;
     this.#responded = false;
-    this.#channel.post({'ask': true});
+    this.channel.post({'ask': true});
 
     env.clearTimeout(this.#timer);
     this.#timer = env.setTimeout(() => {
       // The checks go on until this tab leads, because another one may take the lock at the same moment.
-      this.#timer = env.setTimeout(() => this.#checkLeader(), this.#channel.visible ? CHECK : CHECK_HIDDEN);
+      this.#timer = env.setTimeout(() => this.#checkLeader(), this.channel.visible ? CHECK : CHECK_HIDDEN);
 
-      if (!this.#responded || this.#hiddenResponses > 1) this.#role.ask(true);
+      if (!this.#responded || this.#hiddenResponses > 1) this.role.ask(true);
     }, RESPONSE_TIME * (1 + Math.random()));
   }
 
@@ -323,7 +324,7 @@ export class Group {
 
     const {status, connection, stream, credentials} = this.#tab;
     const toasts = [...this.election.toasted].slice(-100);
-    this.#channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts, credentials});
+    this.channel.post({state: status, lost: connection.lost, hello: stream.hello, at: stream.last, toasts, credentials});
   }
 
   /** @param {any} m */
@@ -332,7 +333,7 @@ export class Group {
     for (const key of m.toasts ?? []) this.election.remember(key);
 
     // Also if this tab leads already: the lock may arrive before the last leader's messages.
-    const connected = this.#hasConnection && status.state === 'open';
+    const connected = this.hasConnection && status.state === 'open';
     if (m.lost && !connected) connection.lost = m.lost;
 
     // These states do not take the leader's status, but must learn that the revocation is final.
@@ -350,7 +351,7 @@ export class Group {
   }
 
   #recheckUser() {
-    if (this.#hasConnection) this.#tab.connection.doubt();
+    if (this.hasConnection) this.#tab.connection.doubt();
     else this.#tab.renewal.renew();
   }
 
@@ -358,6 +359,7 @@ export class Group {
   #serve(m) {
     if (m.toasts) this.election.saveLater();
     if (m['ask']) this.#postStatus();
+    if (m['live']) this.#tab.loadLive();
     if (m.send) this.#tab.connection.send(m.send);
   }
 
@@ -368,7 +370,7 @@ export class Group {
    * @param {any} m
    */
   #awaitLogin(m) {
-    const channel = this.#channel;
+    const channel = this.channel;
     if (m.to === channel.id) channel.post({'ask': true});
     if (m.state?.state !== 'open') return;
 
@@ -389,7 +391,7 @@ export class Group {
     if (m.state) {
       this.#leader = m.from;
       this.#responded = true;
-      this.#hiddenResponses = !m['visible'] && this.#channel.visible ? this.#hiddenResponses + 1 : 0;
+      this.#hiddenResponses = !m['visible'] && this.channel.visible ? this.#hiddenResponses + 1 : 0;
     }
 
     if (m.state?.state === 'open') {

@@ -83,11 +83,13 @@ export class Login {
         break;
 
       case 'loggedOut':
+        this.#tab.liveCalls.clear();
         this.#tab.forgetUser();
         this.#clearPage({loggedOut: true});
         break;
 
       case 'revoked':
+        this.#tab.liveCalls.clear();
         this.#tab.forgetUser();
         this.#clearPage({loggedOut: true, byGateway: true});
         break;

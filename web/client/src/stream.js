@@ -20,6 +20,7 @@ export class Stream {
   last = /** @type {number|undefined} */ (undefined);
   hello = /** @type {import('./types.js').Hello|undefined} */ (undefined); // the newest
   received = /** @type {Set<number|undefined>} */ (new Set()); // the newest ids
+  readUpTo = 0; // as the gateway has confirmed it
   revisions = new Revisions();
   acks;
   counter;
@@ -27,7 +28,6 @@ export class Stream {
   #tab;
   #marks = new Marks();
   #newest = 0; // id
-  #readUpTo = 0; // as the gateway has confirmed it
 
   /** @param {import('./tab.js').Tab} tab */
   constructor(tab) {
@@ -76,7 +76,7 @@ export class Stream {
 
   /** The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page. */
   postMarks() {
-    for (const {type, ...body} of this.#marks.recent(this.#readUpTo)) this.#tab.api.ask(`inbox/${type}`, {}, body).catch(() => {});
+    for (const {type, ...body} of this.#marks.recent(this.readUpTo)) this.#tab.api.ask(`inbox/${type}`, {}, body).catch(() => {});
   }
 
   /** Drops what must not be sent or shown in the next user's name. */
@@ -107,7 +107,7 @@ export class Stream {
     const repeated = shown && hello === this.hello; // a tab that has caught up is told its own hello
 
     // A restore undoes marks without a frame, and there is a gap only if it also lost a notification.
-    const rewound = read < this.#readUpTo || (last <= this.#newest && unread > this.counter.unread);
+    const rewound = read < this.readUpTo || (last <= this.#newest && unread > this.counter.unread);
 
     this.hello = hello;
     store?.save(leads, userId);
@@ -115,7 +115,7 @@ export class Stream {
     if (repeated) return;
 
     this.#newest = last;
-    this.#readUpTo = read;
+    this.readUpTo = read;
     this.counter.begin(hello);
     if (shown && rewound) client.emit('rewind', hello);
   }
@@ -193,7 +193,7 @@ export class Stream {
 
   /** @param {import('./types.js').Read} read */
   #confirmed(read) {
-    this.#readUpTo = Math.max(this.#readUpTo, read.upTo);
+    this.readUpTo = Math.max(this.readUpTo, read.upTo);
     this.#marks.confirmed(read.upTo);
     this.counter.take(read);
     this.#tab.client.emit('read', read);
@@ -206,6 +206,8 @@ export class Stream {
       if (this.hello) this.hello.pausedUntil = frame.pausedUntil; // other tabs and elements may get this hello later
       client.emit('preferences', frame);
     }
+
+    if (frame.type === 'missed') client.emit('missed', frame);
 
     this.revisions.take(frame);
     this.counter.take(frame);

@@ -4,6 +4,7 @@ import {Login, loginEventOf, REVOKED} from './login.js';
 import {followPage, isVisible} from './page.js';
 import {Renewal} from './renewal.js';
 import {Stream} from './stream.js';
+import {report} from './target.js';
 import {Toaster} from './toaster.js';
 import {changesUser} from './token.js';
 import {Viewing} from './viewing.js';
@@ -17,6 +18,7 @@ import {Viewing} from './viewing.js';
 //   - connection.js, transports.js: one stream that reconnects
 //   - renewal.js: when the token function is called again
 //   - stream.js: the position, and frames as events, counts, marks and acks
+//   - live.js: live resources; it is loaded on demand
 
 /**
  * What a tab uses of its client.
@@ -24,6 +26,8 @@ import {Viewing} from './viewing.js';
  * @typedef {import('./types.js').Events} Events
  * @typedef {Pick<import('./client.js').Client, 'on'|'shows'|'inbox'> & {emit: <K extends keyof Events>(type: K, detail: Events[K]) => void}} Owner
  */
+
+/** @typedef {[about: string|number, handler: (update: any) => void, options: import('./types.js').LiveOptions]} LiveCall */
 
 /**
  * One client's part in the browser. It passes what the page, the connection and the other tabs do on to
@@ -43,7 +47,13 @@ export class Tab {
   /** Replaced by `reconnect()`. It is stopped while the tab follows another. */
   connection = /** @type {Connection} */ (/** @type {unknown} */ (undefined));
 
+  tabGroup = /** @type {import('./group.js').Group|undefined} */ (undefined);
+
+  /** Undefined until live.js has been loaded. Its code is not part of this bundle. */
+  liveModule = /** @type {import('./live.js').Live|undefined} */ (undefined);
+
   // Static after construction.
+  liveCalls = /** @type {Set<LiveCall>} */ (new Set()); // that have not been stopped
   env;
   client;
   api;
@@ -58,9 +68,9 @@ export class Tab {
   #parts;
 
   #Group; // undefined: this tab shares no connection
-  #group = /** @type {import('./group.js').Group|undefined} */ (undefined);
   #listening = new AbortController(); // to the page, until close() or reconnect()
   #since; // the option, as long as it applies
+  #liveTimer = /** @type {any} */ (undefined); // the next attempt to load live.js
 
   /**
    * @param {Owner} client
@@ -84,7 +94,7 @@ export class Tab {
   }
 
   /** Whether this tab's position is the one that new tabs begin with. */
-  get leads() { return this.#group?.leads ?? true; }
+  get leads() { return this.tabGroup?.leads ?? true; }
 
   /**
    * Tabs with the same value have the same credentials: '' for the cookies, or the end of a token's signature. Nothing
@@ -96,20 +106,35 @@ export class Tab {
   }
 
   /** @param {import('./outbox.js').Frame} frame */
-  send(frame) { (this.#group ?? this.connection).send(frame); }
+  send(frame) { (this.tabGroup ?? this.connection).send(frame); }
 
   /** @param {import('./types.js').Notification} n */
   toast(n) {
     if (!this.toaster.listeners.size || this.viewing.covers(n)) return;
 
-    if (this.#group) this.#group.election.offer(n);
+    if (this.tabGroup) this.tabGroup.election.offer(n);
     else this.toaster.show(n);
+  }
+
+  /**
+   * Loads live.js, and tells it of a change. A tab that only needs it to serve the others gives up after a failure.
+   *
+   * @param {number} [backoff] ms
+   */
+  loadLive(backoff = 1_000) {
+    import('./live.js').then(({Live}) => (this.liveModule ??= new Live(this)).sync(), (err) => {
+      if (!this.liveCalls.size) return;
+
+      report(err);
+      this.env.clearTimeout(this.#liveTimer);
+      this.#liveTimer = this.env.setTimeout(() => this.loadLive(2 * backoff), backoff);
+    });
   }
 
   // The page's calls.
 
   reconnect() {
-    this.#group?.doubt();
+    this.tabGroup?.doubt();
     this.#disconnect();
     this.login.transition('reconnect');
     this.login.expect(this.login.user);
@@ -139,6 +164,7 @@ export class Tab {
 
     this.stream.acks.flush();
     this.phase = 'closed';
+    this.liveCalls.clear();
     this.#listening.abort();
     this.#disconnect();
     this.setStatus({state: 'closed', reason: 'Closed by the page.', code: 1000});
@@ -148,10 +174,15 @@ export class Tab {
 
   /** @param {any} frame from this tab's own connection */
   heard(frame) {
+    if (frame.type === 'live' || frame.type === 'viewers') {
+      this.liveModule?.take(frame);
+      return;
+    }
+
     if (frame.type !== 'hello') {
       const at = this.stream.last;
       this.stream.take(frame);
-      this.#group?.relay(frame, at);
+      this.tabGroup?.relay(frame, at);
       return;
     }
 
@@ -210,7 +241,7 @@ export class Tab {
 
     this.status = status;
     this.renewal.plan();
-    this.#group?.statusChanged();
+    this.tabGroup?.statusChanged();
     if (status.state === 'closed') stream.counter.stop();
     if (loginEvent) this.login.transition(loginEvent);
     if (this.status !== status) return;
@@ -254,7 +285,7 @@ export class Tab {
     if (!api.jwt || !changesUser(api.jwt, next, login.user)) return;
 
     api.mismatch = true;
-    this.#group?.doubt();
+    this.tabGroup?.doubt();
     this.#disconnect();
     connection.doubt();
     login.transition('rejected');
@@ -269,7 +300,7 @@ export class Tab {
     const {state, user} = this.login;
     const accepted = state === 'unknown' || state === 'reconnecting';
     this.api.mismatch = !accepted;
-    this.#group?.doubt();
+    this.tabGroup?.doubt();
     this.#disconnect();
     this.stream.received.clear();
     if (state !== 'unknown' && this.#since) this.#since = undefined; // that id was the former user's
@@ -295,7 +326,7 @@ export class Tab {
       position: () => stream.last,
       changed: (status) => this.setStatus(status),
       heard: (frame) => this.heard(frame),
-      sessionEnded: (lost) => this.#group?.sessionEnded(lost),
+      sessionEnded: (lost) => this.tabGroup?.sessionEnded(lost),
       via: (via) => this.store?.note('via', via),
     });
 
@@ -335,26 +366,26 @@ export class Tab {
 
   #start() {
     if (!this.api.mismatch) this.#join(); // otherwise it needs a hello of its own
-    if (!this.#group) this.connection.start();
+    if (!this.tabGroup) this.connection.start();
   }
 
   /** Joins the user's group, if there is a user and the browser can share a connection. */
   #join() {
     const {user} = this.login;
-    if (!user || this.#group) return;
+    if (!user || this.tabGroup) return;
 
-    this.#group = this.#Group?.join(this, this.#groupName(user));
-    if (!this.#group) return;
+    this.tabGroup = this.#Group?.join(this, this.#groupName(user));
+    if (!this.tabGroup) return;
 
-    for (const n of this.toaster.undecided.splice(0)) this.#group.election.offer(n);
+    for (const n of this.toaster.undecided.splice(0)) this.tabGroup.election.offer(n);
   }
 
   /** @param {string} user */
   #groupName(user) { return `herald ${this.api.gateway.base} ${user}`; }
 
   #leaveGroup() {
-    this.toaster.undecided.push(...this.#group?.leave() ?? []);
-    this.#group = undefined;
+    this.toaster.undecided.push(...this.tabGroup?.leave() ?? []);
+    this.tabGroup = undefined;
   }
 
   /** Leaves the group and ends the connection. The status stays as it is. */
@@ -368,18 +399,19 @@ export class Tab {
 
   #shown() {
     const {state, returns} = this.status;
-    this.#group?.shown();
+    this.tabGroup?.shown();
     this.stream.acks.look();
     this.viewing.update();
+    this.liveModule?.sync();
     this.renewal.renew();
 
     if (state !== 'closed') this.connection.wake(false);
-    else if (returns) (this.#group ?? this.connection).start();
+    else if (returns) (this.tabGroup ?? this.connection).start();
   }
 
   /** The page is left, closed or put to sleep, so another tab takes the connection. */
   #freeze() {
-    if (this.#group || this.status.state !== 'closed') this.phase = 'frozen';
+    if (this.tabGroup || this.status.state !== 'closed') this.phase = 'frozen';
     this.stream.acks.flush();
     this.#disconnect();
     if (this.login.userId) this.stream.postMarks();

@@ -195,6 +195,9 @@
  *   Otherwise the link opens in a new window.
  * @property {Gap<Message>} gap The client can't catch up on everything that it missed, because Herald no longer has
  *   some of the notifications, or because too many have changed. Redraw your list from `items`.
+ * @property {{type: 'missed'}} missed The gateway was cut off from Redis for a moment, so ephemeral notifications may
+ *   have been lost although the connection stayed open. If your page depends on them, fetch its data again. Stored
+ *   notifications and live resources catch up by themselves.
  * @property {Hello} rewind After reconnecting, the client has found that notifications which were read are unread
  *   again. This can happen when Herald's data is restored from a backup. Fetch your list again.
  * @property {Read} read The user has marked notifications as read on one of their devices.
@@ -270,6 +273,46 @@
  *   the retention period runs out.
  * @property {number} [room] The user's notification history has room for at least this many more notifications before
  *   Herald removes the oldest.
+ */
+
+/**
+ * What the handler of `live()` receives.
+ *
+ * @template [Value=any]
+ * @typedef {object} LiveUpdate
+ * @property {Value} [message] The message that your backend sent. It is absent if the resource has no update, because
+ *   none was sent or the last one has expired.
+ * @property {number} seq Identifies the update, or is 0 if there is none. Compare it only for equality.
+ * @property {boolean} missed `false` only if this update directly follows the last one that your handler received, or
+ *   the one in `since`. If your messages describe changes rather than the whole state, fetch the state again when it
+ *   is `true`.
+ */
+
+/**
+ * The options of `live()`.
+ *
+ * @typedef {object} LiveOptions
+ * @property {string} [workspace] The resource's workspace. Leave it out only if the resource has no workspace.
+ * @property {number} [since] The `seq` that your backend got when it granted access, before it read the page's data. If
+ *   that update is still the newest, your handler isn't called for it.
+ * @property {() => unknown} [renew] Asks your backend to grant access again, and returns a promise. The client calls it
+ *   before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
+ *   denial.
+ * @property {(error?: Error) => void} [denied] Called when the user has no access, and `renew` hasn't helped. The client
+ *   then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
+ *   tries once more about ten seconds later. If that succeeds, your handler is called again.
+ *   The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
+ *   case, watching begins as soon as one of those is stopped.
+ * @property {(viewers: Viewers) => void} [viewers] Called with the users who are watching, at most once a second. The
+ *   user's grant must have `viewers: true`.
+ */
+
+/**
+ * The users who are watching a live resource.
+ *
+ * @typedef {object} Viewers
+ * @property {number} count The number of users. A user counts once for all of their tabs and devices.
+ * @property {string[]} users The IDs of up to 100 of them.
  */
 
 /**

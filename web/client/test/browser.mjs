@@ -90,6 +90,8 @@ export class Gateway {
   holds = false; // a proxy holds back event streams
   only = ''; // the one path that a proxy passes on
   userId = '42'; // unless a token has the claim `user`
+  live = undefined; // a LiveResources, if the gateway has that feature
+  rejectsPosts = false; // to /events and /poll, as an older node does
   requests = []; // each with its path and its user
 
   constructor(clock, random) {
@@ -121,7 +123,7 @@ export class Gateway {
 
   after(since) { return this.log.slice(lowerBound(this.log, since + 1)).map((id) => ({type: 'notification', id, ts: id, message: id})); }
 
-  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden']}; }
+  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden', ...(this.live ? ['live'] : [])]}; }
 
   /** Some device has read. */
   markRead(upTo) {
@@ -356,8 +358,16 @@ export class Tab {
       if (path === 'inbox/ack') gateway.acknowledge({type: 'ack', ...JSON.parse(sent)});
       if (path === 'inbox' && url.searchParams.has('unread')) return answer(200, {items: gateway.after(Number(url.searchParams.get('after')))});
       if (path.startsWith('inbox')) return answer(200, {items: []});
-      if (path === 'events') return answer(200, null, new Events(this, since, signal, token).body);
+      if (sent && gateway.rejectsPosts) return answer(405, {});
+      const watch = (connection) => (sent ? JSON.parse(sent).watch : []).flatMap((entry) => gateway.live.watch(connection, entry) ?? []);
+      if (path === 'events') {
+        const events = new Events(this, since, signal, token);
+        for (const frame of watch(events)) events.say(frame);
+        return answer(200, null, events.body);
+      }
       const poll = new Poll(this, since, token, (frames, hello) => answer(200, {frames, last: Math.max(frames.at(-1)?.id ?? 0, since ?? hello.last), hello}), () => answer(204, null));
+      poll.frames.push(...watch(poll));
+      signal?.addEventListener('abort', () => gateway.open.delete(poll));
       if (url.searchParams.get('wait') === '0' || poll.frames.length) poll.answer();
     });
   }
@@ -418,6 +428,7 @@ class Socket extends Link {
     if (type === 'token' && gateway.userOf(token) === gateway.userOf(this.token)) this.token = token;
     if (type !== 'ping' && gateway.requests.push({path: `inbox/${type}`, user: gateway.userOf(this.token)}) > 1_000) gateway.requests.shift();
     if (type === 'ack') this.tab.browser.gateway.acknowledge(JSON.parse(text));
+    if (type.endsWith('watch')) gateway.live?.receive(this, JSON.parse(text));
     if (type === 'ping') this.say({type: 'pong'});
     if (type === 'read') this.tab.browser.gateway.markRead(upTo);
   }

@@ -72,6 +72,10 @@ export declare class Connection {
     #private;
     /** How the last session ended, in this tab or another, until it is known whether a new one has replaced it. */
     lost: Lost | undefined;
+    run: AbortController;
+    link: AbortController;
+    socket: ((frame: object) => void) | void;
+    openedAt: number;
     /** @param {Owner} owner */
     constructor(owner: Owner);
     /** Connects, unless it does already. */
@@ -107,4 +111,15 @@ export declare class Connection {
      * @param {string|undefined} token
      */
     extend(token: string | undefined): void;
+    /**
+     * Starts the current transport.
+     *
+     * @param {AbortController} link ends it
+     * @param {Partial<import('./transports.js').Attempt>} [overrides]
+     */
+    carry({ signal }: AbortController, overrides?: Partial<import('./transports.js').Attempt>): void | ((frame: object) => void);
+    /** @param {import('./transports.js').End} [end] */
+    ended({ code: ended, status, reason, retryAfter, blocked }?: import('./transports.js').End): void | Promise<void>;
+    /** @param {any} [frame] */
+    heard(frame?: any): void;
 }

@@ -1,3 +1,5 @@
+import { Channel } from './channel.js';
+import { Role } from './role.js';
 import { ToastElection } from './toast-election.js';
 export type GroupState = 'following' | 'catchingUp' | 'joining' | 'leading' | 'handingOver' | 'yielding' | 'resigning' | 'idle' | 'detached' | 'left';
 export type GroupEvent = import('./types.js').State | 'start' | 'lockGranted' | 'lockLost' | 'leaderOpen' | 'leaderFailed' | 'otherCredentials' | 'behind' | 'caughtUp' | 'catchUpFailed' | 'timeout' | 'leave';
@@ -9,6 +11,8 @@ export type GroupEvent = import('./types.js').State | 'start' | 'lockGranted' | 
 export declare class Group {
     #private;
     election: ToastElection;
+    channel: Channel;
+    role: Role;
     /**
      * Returns undefined where the browser cannot share a connection.
      *
@@ -30,6 +34,7 @@ export declare class Group {
      */
     constructor(tab: import('./tab.js').Tab, name: string);
     get leads(): boolean;
+    get hasConnection(): boolean;
     /** The tab's status has changed. */
     statusChanged(): void;
     /** Tries again after a close with `returns`. */

@@ -11,6 +11,7 @@ export declare class Stream {
     last: number | undefined;
     hello: import('./types.js').Hello | undefined;
     received: Set<number | undefined>;
+    readUpTo: number;
     revisions: Revisions;
     acks: Acks;
     counter: Counts;

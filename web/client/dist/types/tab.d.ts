@@ -9,12 +9,14 @@ export type Events = import('./types.js').Events;
 export type Owner = Pick<import('./client.js').Client, 'on' | 'shows' | 'inbox'> & {
     emit: <K extends keyof Events>(type: K, detail: Events[K]) => void;
 };
+export type LiveCall = [about: string | number, handler: (update: any) => void, options: import('./types.js').LiveOptions];
 /**
  * What a tab uses of its client.
  *
  * @typedef {import('./types.js').Events} Events
  * @typedef {Pick<import('./client.js').Client, 'on'|'shows'|'inbox'> & {emit: <K extends keyof Events>(type: K, detail: Events[K]) => void}} Owner
  */
+/** @typedef {[about: string|number, handler: (update: any) => void, options: import('./types.js').LiveOptions]} LiveCall */
 /**
  * One client's part in the browser. It passes what the page, the connection and the other tabs do on to
  * two state machines: the login (login.js) and, where tabs share a connection, the leadership (group.js).
@@ -31,6 +33,10 @@ export declare class Tab {
     phase: 'running' | 'frozen' | 'closed';
     /** Replaced by `reconnect()`. It is stopped while the tab follows another. */
     connection: Connection;
+    tabGroup: import('./group.js').Group | undefined;
+    /** Undefined until live.js has been loaded. Its code is not part of this bundle. */
+    liveModule: import('./live.js').Live | undefined;
+    liveCalls: Set<LiveCall>;
     env: typeof globalThis;
     client: Owner;
     api: Api;
@@ -59,6 +65,12 @@ export declare class Tab {
     send(frame: import('./outbox.js').Frame): void;
     /** @param {import('./types.js').Notification} n */
     toast(n: import('./types.js').Notification): void;
+    /**
+     * Loads live.js, and tells it of a change. A tab that only needs it to serve the others gives up after a failure.
+     *
+     * @param {number} [backoff] ms
+     */
+    loadLive(backoff?: number): void;
     reconnect(): void;
     logout(): void;
     close(): void;

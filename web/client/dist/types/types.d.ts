@@ -362,6 +362,14 @@ export type Events<Message = any> = {
      */
     gap: Gap<Message>;
     /**
+     * The gateway was cut off from Redis for a moment, so ephemeral notifications may
+     * have been lost although the connection stayed open. If your page depends on them, fetch its data again. Stored
+     * notifications and live resources catch up by themselves.
+     */
+    missed: {
+        type: 'missed';
+    };
+    /**
      * After reconnecting, the client has found that notifications which were read are unread
      * again. This can happen when Herald's data is restored from a backup. Fetch your list again.
      */
@@ -520,6 +528,63 @@ export type Page<Message = any> = {
      * Herald removes the oldest.
      */
     room?: number;
+};
+export type LiveUpdate<Value = any> = {
+    /**
+     * The message that your backend sent. It is absent if the resource has no update, because
+     * none was sent or the last one has expired.
+     */
+    message?: Value;
+    /**
+     * Identifies the update, or is 0 if there is none. Compare it only for equality.
+     */
+    seq: number;
+    /**
+     * `false` only if this update directly follows the last one that your handler received, or
+     * the one in `since`. If your messages describe changes rather than the whole state, fetch the state again when it
+     * is `true`.
+     */
+    missed: boolean;
+};
+export type LiveOptions = {
+    /**
+     * The resource's workspace. Leave it out only if the resource has no workspace.
+     */
+    workspace?: string;
+    /**
+     * The `seq` that your backend got when it granted access, before it read the page's data. If
+     * that update is still the newest, your handler isn't called for it.
+     */
+    since?: number;
+    /**
+     * Asks your backend to grant access again, and returns a promise. The client calls it
+     * before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
+     * denial.
+     */
+    renew?: () => unknown;
+    /**
+     * Called when the user has no access, and `renew` hasn't helped. The client
+     * then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
+     * tries once more about ten seconds later. If that succeeds, your handler is called again.
+     * The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
+     * case, watching begins as soon as one of those is stopped.
+     */
+    denied?: (error?: Error) => void;
+    /**
+     * Called with the users who are watching, at most once a second. The
+     * user's grant must have `viewers: true`.
+     */
+    viewers?: (viewers: Viewers) => void;
+};
+export type Viewers = {
+    /**
+     * The number of users. A user counts once for all of their tabs and devices.
+     */
+    count: number;
+    /**
+     * The IDs of up to 100 of them.
+     */
+    users: string[];
 };
 export type Storage = {
     getItem: (key: string) => string | null | undefined | Promise<string | null | undefined>;
@@ -763,6 +828,9 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   Otherwise the link opens in a new window.
  * @property {Gap<Message>} gap The client can't catch up on everything that it missed, because Herald no longer has
  *   some of the notifications, or because too many have changed. Redraw your list from `items`.
+ * @property {{type: 'missed'}} missed The gateway was cut off from Redis for a moment, so ephemeral notifications may
+ *   have been lost although the connection stayed open. If your page depends on them, fetch its data again. Stored
+ *   notifications and live resources catch up by themselves.
  * @property {Hello} rewind After reconnecting, the client has found that notifications which were read are unread
  *   again. This can happen when Herald's data is restored from a backup. Fetch your list again.
  * @property {Read} read The user has marked notifications as read on one of their devices.
@@ -835,6 +903,43 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   the retention period runs out.
  * @property {number} [room] The user's notification history has room for at least this many more notifications before
  *   Herald removes the oldest.
+ */
+/**
+ * What the handler of `live()` receives.
+ *
+ * @template [Value=any]
+ * @typedef {object} LiveUpdate
+ * @property {Value} [message] The message that your backend sent. It is absent if the resource has no update, because
+ *   none was sent or the last one has expired.
+ * @property {number} seq Identifies the update, or is 0 if there is none. Compare it only for equality.
+ * @property {boolean} missed `false` only if this update directly follows the last one that your handler received, or
+ *   the one in `since`. If your messages describe changes rather than the whole state, fetch the state again when it
+ *   is `true`.
+ */
+/**
+ * The options of `live()`.
+ *
+ * @typedef {object} LiveOptions
+ * @property {string} [workspace] The resource's workspace. Leave it out only if the resource has no workspace.
+ * @property {number} [since] The `seq` that your backend got when it granted access, before it read the page's data. If
+ *   that update is still the newest, your handler isn't called for it.
+ * @property {() => unknown} [renew] Asks your backend to grant access again, and returns a promise. The client calls it
+ *   before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
+ *   denial.
+ * @property {(error?: Error) => void} [denied] Called when the user has no access, and `renew` hasn't helped. The client
+ *   then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
+ *   tries once more about ten seconds later. If that succeeds, your handler is called again.
+ *   The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
+ *   case, watching begins as soon as one of those is stopped.
+ * @property {(viewers: Viewers) => void} [viewers] Called with the users who are watching, at most once a second. The
+ *   user's grant must have `viewers: true`.
+ */
+/**
+ * The users who are watching a live resource.
+ *
+ * @typedef {object} Viewers
+ * @property {number} count The number of users. A user counts once for all of their tabs and devices.
+ * @property {string[]} users The IDs of up to 100 of them.
  */
 /**
  * A place for the position, such as `localStorage` or React Native's AsyncStorage.

@@ -161,6 +161,38 @@ export declare function useUnread(herald: Herald | undefined, about: (string | n
 export declare function useViewing(herald: Herald | undefined, about: string | number | null | undefined, { workspace }?: {
     workspace?: string;
 }): void;
+export type LiveState<Value = any> = {
+    message?: Value;
+    seq?: number;
+    viewers?: import('herald-client').Viewers;
+    denied: boolean;
+    error?: Error;
+};
+/**
+ * Watches a live resource for as long as the component is mounted. It works like the client's `live()` method.
+ *
+ * The hook returns an object with these properties:
+ *
+ * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
+ *   have through `since`, and after a denial or a logout.
+ * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
+ * - `denied`: Whether the user has no access, or the resource can't be watched.
+ * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
+ *
+ * React may render only the last of several updates. To handle each one, or to learn of skipped ones, use `onUpdate`.
+ *
+ * @template [Value=any]
+ * @param {Herald|undefined} herald The client from `useHerald`.
+ * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
+ *   watches nothing.
+ * @param {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} [options]
+ *   `workspace`, `since` and `renew` are the same as in `LiveOptions`. `onUpdate` is called with each `LiveUpdate`. The
+ *   hook always calls the newest functions, and reads `since` only when it begins to watch a resource.
+ * @returns {LiveState<Value>}
+ */
+export declare function useLive<Value = any>(herald: Herald | undefined, about: string | number | null | undefined, options?: Pick<import('herald-client').LiveOptions, 'workspace' | 'since' | 'renew'> & {
+    onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void;
+}): LiveState<Value>;
 /**
  * Tells you whether the user has muted a resource, and lets you change that.
  *

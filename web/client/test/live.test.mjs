@@ -1,0 +1,378 @@
+// herald.live() in the simulated browser.
+import assert from 'node:assert/strict';
+import {mock} from 'node:test';
+import '../src/live.js';
+import {inBrowser, leader, open} from './in-browser.mjs';
+import {LiveResources} from './live-gateway.mjs';
+
+const TRANSPORTS = {WebSocket: {}, events: {strips: true}, polls: {strips: true, holds: true}};
+
+/** Runs a test with live resources. Its `pass` also gives Node.js the real time that an import takes. */
+function live(name, run, network = {}) {
+  inBrowser(name, async (browser, gateway, clock) => {
+    Object.assign(gateway, network, {live: new LiveResources(gateway)});
+    const pass = async (ms) => {
+      for (let left = ms; left > 0; left -= 100) {
+        await new Promise((done) => setImmediate(done));
+        await clock.pass(Math.min(left, 100));
+      }
+    };
+    const connect = async (options) => {
+      const tab = open(browser, {visible: true, ...options});
+      await pass(network.holds ? 15_000 : 1_000);
+      assert.equal(tab.client.state, 'open');
+      return tab;
+    };
+
+    await run({browser, gateway, resources: gateway.live, pass, connect});
+  });
+}
+
+function onEachTransport(name, run) {
+  for (const [transport, network] of Object.entries(TRANSPORTS)) live(`${name} (${transport})`, run, network);
+}
+
+/** Watches a resource. `calls` has each message, with a ! if it came with `missed`. */
+function watch(tab, about, options) {
+  const seen = {calls: [], denials: [], viewers: []};
+  seen.stop = tab.client.live(about, ({message, missed}) => seen.calls.push(`${message}${missed ? '!' : ''}`), {
+    denied: (error) => seen.denials.push(error?.message),
+    viewers: ({users}) => seen.viewers.push(users.join()),
+    ...options,
+  });
+  return seen;
+}
+
+onEachTransport('missed is false only for the update that follows the last one', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('17');
+  const first = resources.update('17', 'a');
+  const second = resources.update('17', 'b');
+
+  const seen = [undefined, 0, first - 1, first, second].map((since) => watch(tab, 17, {since}));
+  await pass(1_000);
+  assert.deepEqual(seen.map(({calls}) => calls), [['b!'], ['b!'], ['b!'], ['b'], []]);
+
+  resources.update('17', 'c');
+  await pass(1_000);
+  resources.update('17', 'd', {lost: true});
+  resources.update('17', 'e');
+  await pass(1_000);
+  resources.expire('17');
+  resources.update('17', 'f');
+  await pass(1_000);
+  assert.deepEqual(seen[4].calls, ['c', 'e!', 'f!']);
+});
+
+onEachTransport('seq 0 proves nothing, except during an unbroken watch', async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  const early = watch(tab, 't', {since: 0});
+  await pass(1_000);
+  const late = watch(tab, 't');
+  await pass(1_000);
+  assert.deepEqual([early.calls, late.calls], [['undefined!'], ['undefined!']]);
+
+  gateway.close();
+  await pass(6_000);
+  resources.update('t', 'a');
+  await pass(1_000);
+  assert.deepEqual(early.calls, ['undefined!', 'undefined!', 'a!']);
+});
+
+onEachTransport('tabs share one connection, and outlive the leader', async ({browser, gateway, resources, pass, connect}) => {
+  const tabs = [await connect(), await connect(), await connect()];
+  resources.allow('t');
+  resources.allow('t', {workspace: 'w'});
+  resources.update('t', 'a');
+  resources.update('t', 'other', {workspace: 'w'});
+
+  const early = watch(tabs[1], 't');
+  await pass(1_000);
+  const late = watch(tabs[2], 't');
+  const other = watch(tabs[2], 't', {workspace: 'w'});
+  await pass(10_000);
+  assert.deepEqual([early.calls, late.calls, other.calls], [['a!'], ['a!'], ['other!']]);
+  assert.equal(gateway.open.size, 1);
+  assert.equal(leader(browser), tabs[0]);
+
+  tabs[0].close(true);
+  resources.update('t', 'b', {lost: true});
+  await pass(15_000);
+  assert.deepEqual([early.calls, late.calls, other.calls], [['a!', 'b'], ['a!', 'b'], ['other!']]);
+
+  early.stop();
+  other.stop();
+  await pass(1_000);
+  assert.deepEqual([resources.watching('t'), resources.watching('t', 'w')], [1, 0]);
+});
+
+onEachTransport('changing the resources disturbs no notification', async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  tab.states.length = 0;
+  resources.allow('kept');
+  const kept = watch(tab, 'kept');
+  await pass(1_000);
+
+  for (let i = 1; i <= 100; i++) {
+    resources.allow(`t${i}`);
+    const {stop} = watch(tab, `t${i}`);
+    gateway.publish();
+    resources.update('kept', i);
+    await pass(30);
+    stop();
+  }
+  await pass(2_000);
+
+  const numbers = kept.calls.slice(1).map((call) => parseInt(call));
+  assert.deepEqual(tab.got, gateway.log);
+  assert.deepEqual(tab.states, []);
+  assert.equal(numbers.at(-1), 100);
+  numbers.forEach((n, i) => assert.ok(!i || (kept.calls[i + 1].endsWith('!') ? n > numbers[i - 1] : n === numbers[i - 1] + 1), `${kept.calls}`));
+  assert.equal(gateway.open.size, 1);
+  assert.ok(gateway.requests.filter(({path}) => path === 'events').length < 20);
+});
+
+onEachTransport('the grant is renewed before it ends, also if renew fails at first', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const outcomes = [() => { throw new Error('offline'); }, () => {}, () => Promise.reject(new Error('500'))];
+  let calls = 0;
+  resources.allow('t', {ttl: 60_000});
+  const seen = watch(tab, 't', {renew: () => (outcomes[calls++] ?? (() => resources.allow('t', {ttl: 60_000})))()});
+
+  await pass(59_000);
+  assert.equal(calls, 4);
+  await pass(120_000);
+  resources.update('t', 'a');
+  await pass(1_000);
+  assert.deepEqual([seen.calls, seen.denials], [['undefined!', 'a!'], []]);
+  assert.ok(calls <= 8, `${calls} calls`);
+});
+
+onEachTransport('after a denial, renew gets one try', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const useless = mock.fn();
+  resources.update('good', 'a');
+  const seen = [watch(tab, 'good', {renew: () => resources.allow('good')}), watch(tab, 'bad', {renew: useless}), watch(tab, 'bad')];
+
+  await pass(60_000);
+  assert.deepEqual(seen.map(({calls, denials}) => [calls, denials.length]), [[['a!'], 0], [[], 1], [[], 1]]);
+  assert.equal(useless.mock.callCount(), 1);
+});
+
+onEachTransport('a denial with retryIn is reported at once, and tried once more', async ({resources, pass, connect}) => {
+  await connect();
+  const tab = await connect();
+  const [good, bad] = [mock.fn(() => resources.allow('good')), mock.fn()];
+  for (const about of ['good', 'bad']) {
+    resources.allow(about);
+    resources.update(about, 'a');
+  }
+  const seen = [watch(tab, 'good', {renew: good}), watch(tab, 'bad', {renew: bad})];
+  await pass(1_000);
+
+  resources.deny('good');
+  resources.deny('bad');
+  await pass(1_000);
+  assert.deepEqual(seen.map(({denials}) => denials.length), [1, 1]);
+  await pass(8_000);
+  assert.equal(good.mock.callCount(), 0);
+
+  await pass(60_000);
+  assert.deepEqual(seen.map(({calls, denials}) => [calls, denials.length]), [[['a!', 'a!'], 1], [['a!'], 1]]);
+  assert.deepEqual([good.mock.callCount(), bad.mock.callCount()], [1, 1]);
+});
+
+onEachTransport('the 51st resource is reported, and waits for a free place', async ({resources, pass, connect}) => {
+  const logged = mock.method(console, 'error', () => {});
+  const tab = await connect();
+  const seen = Array.from({length: 51}, (_, i) => {
+    resources.allow(`t${i}`);
+    resources.update(`t${i}`, i);
+    return watch(tab, `t${i}`);
+  });
+  await pass(10_000);
+  assert.deepEqual([seen[49].calls, seen[50].calls], [['49!'], []]);
+  assert.match(seen[50].denials.join('|'), /^[^|]*at most 50 resources\.$/);
+
+  seen[0].stop();
+  await pass(1_000);
+  assert.deepEqual(seen[50].calls, ['50!']);
+  logged.mock.restore();
+});
+
+live('an invalid name is reported, and never sent', async ({resources, pass, connect}) => {
+  const logged = mock.method(console, 'error', () => {});
+  const tab = await connect();
+  const seen = ['', undefined, 'a\nb', '\u0085', '\ud800', 'é'.repeat(65)].map((about) => watch(tab, about));
+  resources.allow('é'.repeat(64));
+  watch(tab, 'é'.repeat(64));
+
+  await pass(1_000);
+  for (const {denials} of seen) assert.match(denials.join(), /at most 128 bytes/);
+  assert.deepEqual(resources.frames, [{type: 'watch', about: 'é'.repeat(64)}]);
+  logged.mock.restore();
+});
+
+live('the client waits for a gateway that has the feature', async ({gateway, resources, pass, connect}) => {
+  gateway.live = undefined;
+  const tab = await connect();
+  resources.allow('t');
+  const seen = watch(tab, 't');
+  await pass(30_000);
+  assert.deepEqual(gateway.requests.filter(({path}) => path.includes('watch')), []);
+
+  gateway.live = resources;
+  gateway.close();
+  await pass(5_000);
+  assert.deepEqual([seen.calls, seen.denials], [['undefined!'], []]);
+});
+
+for (const transport of ['events', 'polls']) {
+  live(`an older node that rejects the request ends no connection (${transport})`, async ({gateway, resources, pass, connect}) => {
+    const tab = await connect();
+    tab.states.length = 0;
+    resources.allow('t');
+    gateway.rejectsPosts = true;
+    const seen = watch(tab, 't');
+    await pass(3_000);
+    gateway.publish();
+    await pass(1_000);
+
+    gateway.rejectsPosts = false;
+    await pass(30_000);
+    assert.deepEqual([seen.calls, tab.got, tab.states], [['undefined!'], gateway.log, []]);
+  }, TRANSPORTS[transport]);
+}
+
+live('a tab that is hidden for ten seconds stops watching, and catches up', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const renew = mock.fn(() => resources.allow('t'));
+  resources.allow('t', {ttl: 60_000});
+  const seen = watch(tab, 't', {since: resources.update('t', 'a'), renew});
+  await pass(1_000);
+
+  tab.show(false);
+  await pass(9_500);
+  assert.equal(resources.watching('t'), 1);
+  await pass(2_000);
+  assert.equal(resources.watching('t'), 0);
+
+  resources.update('t', 'b');
+  await pass(120_000);
+  assert.deepEqual([seen.calls, renew.mock.callCount()], [[], 0]);
+
+  tab.show(true);
+  await pass(1_000);
+  assert.deepEqual([seen.calls, seen.denials, renew.mock.callCount()], [['b'], [], 1]);
+});
+
+live('the leader stops watching for a tab that is closed or has crashed', async ({resources, pass, connect}) => {
+  const tabs = [await connect(), await connect(), await connect()];
+  for (const i of [1, 2]) {
+    resources.allow(`t${i}`);
+    watch(tabs[i], `t${i}`);
+  }
+  await pass(1_000);
+
+  tabs[1].close(true);
+  tabs[2].close(false);
+  await pass(500);
+  assert.deepEqual([resources.watching('t1'), resources.watching('t2')], [0, 1]);
+  await pass(6_000);
+  assert.equal(resources.watching('t2'), 0);
+});
+
+live('a watching tab takes over from a leader that does not serve it', async ({browser, gateway, resources, pass, connect}) => {
+  const first = await connect();
+  const second = await connect();
+  for (const channel of browser.channels) {
+    const {onmessage} = channel;
+    if (channel.tab === first) channel.onmessage = (event) => event.data.live || onmessage(event);
+  }
+
+  resources.allow('t');
+  const seen = watch(second, 't');
+  await pass(6_000);
+  assert.deepEqual(seen.calls, ['undefined!']);
+  await pass(30_000);
+  assert.deepEqual([gateway.open.size, leader(browser) === second], [1, true]);
+});
+
+live('a logout stops everything in all tabs, but not what the next user watches', async ({gateway, resources, pass, connect}) => {
+  const tabs = [await connect(), await connect()];
+  const renew = mock.fn();
+  resources.allow('t', {ttl: 60_000});
+  const since = resources.update('t', 'a');
+  const before = tabs.map((tab) => watch(tab, 't', {since, renew}));
+  await pass(1_000);
+
+  tabs[1].client.logout();
+  await pass(1_000);
+  gateway.userId = '43';
+  tabs[1].client.reconnect();
+  const after = watch(tabs[1], 't', {since});
+  await pass(2_000);
+  resources.update('t', 'b');
+  await pass(50_000);
+
+  assert.deepEqual([...before, after].map(({calls}) => calls), [[], [], ['b']]);
+  assert.equal(renew.mock.callCount(), 0);
+});
+
+live('after reconnect(), the same user gets the state again, and another user gets nothing', async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  resources.update('t', 'a');
+  const seen = watch(tab, 't');
+  await pass(1_000);
+
+  tab.client.reconnect();
+  await pass(2_000);
+  gateway.userId = '43';
+  tab.client.reconnect();
+  await pass(2_000);
+  assert.deepEqual([seen.calls, tab.client.userId, resources.watching('t')], [['a!', 'a!'], '43', 0]);
+});
+
+live('viewers are reported at most once a second, and to a late watcher', async ({resources, pass, connect}) => {
+  const tabs = [await connect(), await connect()];
+  resources.allow('t');
+  const early = watch(tabs[0], 't');
+  await pass(1_000);
+
+  for (const users of [['a'], ['a', 'b'], ['b']]) resources.viewers('t', users);
+  await pass(900);
+  assert.deepEqual(early.viewers, ['a']);
+
+  const late = watch(tabs[1], 't');
+  await pass(3_000);
+  assert.deepEqual([early.viewers, late.viewers], [['a', 'b'], ['b']]);
+});
+
+live('a handler that throws or stops another disturbs no one else', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  tab.client.live('t', () => {
+    stopped.stop();
+    throw new Error('of the page');
+  });
+  const stopped = watch(tab, 't');
+  const seen = watch(tab, 't');
+
+  const reports = mock.method(globalThis, 'setTimeout', () => {});
+  await pass(1_000);
+  reports.mock.restore();
+  assert.throws(reports.mock.calls[0].arguments[0], /of the page/);
+  assert.deepEqual([stopped.calls, seen.calls], [[], ['undefined!']]);
+});
+
+live('every tab gets the missed event', async ({gateway, pass, connect}) => {
+  const tabs = [await connect(), await connect()];
+  const missed = mock.fn();
+  for (const tab of tabs) tab.client.on('missed', missed);
+
+  for (const connection of gateway.open) connection.say({type: 'missed'});
+  await pass(500);
+  assert.equal(missed.mock.callCount(), 2);
+});
