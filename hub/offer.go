@@ -42,7 +42,7 @@ func (c *Cork) Offer(s *Socket, frames *Frames) (sent bool) {
 	case s.state != open:
 	case waiting == 0:
 		s.corkLocked(p, c.addLocked(s))
-	case waiting+len(p) > min(corkBytes, s.hub.o.QueueBytes):
+	case waiting > min(corkBytes, s.hub.o.QueueBytes/4):
 		return false
 	default:
 		s.writeLocked(p)

@@ -13,7 +13,7 @@ var Sections = []config.Section{
 	}},
 	{Heading: "Sessions", Prefixes: []string{"HERALD_SESSION_", "HERALD_AUTH_"}},
 	{Heading: "Limits", Prefixes: []string{
-		"HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_", "HERALD_TOO_MANY", "HERALD_MAX_",
+		"HERALD_LIVE_", "HERALD_PUBLISH_", "HERALD_WORKSPACE_", "HERALD_CONNECT_", "HERALD_USER_", "HERALD_TOO_MANY", "HERALD_MAX_",
 		"HERALD_LOG_LENGTH", "HERALD_LOG_RETENTION", "HERALD_IDEMPOTENCY_", "HERALD_BROADCAST_",
 	}},
 	{Heading: "Process", Prefixes: []string{

@@ -138,7 +138,7 @@ func (s *Store) askUsers(ctx context.Context, userIDs []string, args ...any) (wa
 	return waits, keys, nil
 }
 
-func (s *Store) indexKey(userID string) string { return s.o.Keys.UserKey(userID, "live") }
+func (s *Store) indexKey(userID string) string { return indexFamily.Of(s.o.Keys, userID) }
 
 // Remove removes a resource's update, denies everybody, and waits for the replicas.
 func (s *Store) Remove(ctx context.Context, t notify.Thing) error {

@@ -7,15 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(redistest.Settled(m), apptest.FasthttpGoroutines()...) }
+func TestMain(m *testing.M) { gatewaytest.Main(m, apptest.FasthttpGoroutines()...) }
 
 func TestPageFollowsAResource(t *testing.T) {
 	onEachRedis(t, func(t *testing.T, g *apptest.Gateway) {

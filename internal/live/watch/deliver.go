@@ -144,7 +144,9 @@ func (d *Dispatcher) flush(w *watch) {
 	}
 
 	if u := w.held; u != nil && d.offer(w.client, d.framesFor(w, u)) {
-		w.seq, w.held, w.answer = u.Seq, nil, false
+		w.seq = u.Seq
+		w.held = nil
+		w.answer = false
 		d.sent.Add(1)
 	}
 
