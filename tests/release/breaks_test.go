@@ -40,6 +40,8 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Check where you use collapse keys"},
 	{release: "0.13.0", step: "Use `PATCH` to change what a user has chosen"},
 	{release: "0.13.0", step: "Give quiet hours a time zone"},
+	{release: "0.13.0", step: "Start using live resources after the last old node"},
+	{release: "0.13.0", step: "Expect ephemeral notifications in quiet hours", excuses: `decision=\W*skipped_quiet`},
 	{release: "0.13.0", step: "Keep your preferences route available"},
 	{release: "0.13.0", step: "Host `herald.js` beside your copy of `push.js`"},
 	{release: "0.13.0", step: "Update clients that are older than 0.13.0"},
