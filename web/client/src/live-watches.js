@@ -1,4 +1,4 @@
-import {HttpWatches} from './live-http.js';
+import {HttpWatches, isSupported} from './live-http.js';
 import {backoff} from './live-watcher.js';
 
 const MAX_WATCHES = 50; // the gateway's limit for a connection
@@ -75,8 +75,8 @@ export class Watches {
 
   /** @param {Wish[]} wishes of all tabs */
   set(wishes) {
-    // An older gateway closes the connection for good after ten unknown frames.
-    if (!this.#tab.stream.hello?.features?.includes('live')) return;
+    // An older gateway closes a WebSocket for good after ten unknown frames.
+    if (!this.#http && !isSupported(this.#tab)) return;
 
     const wanted = new Set(wishes.map(keyOf));
     for (const [key, watch] of this.#watches) {

@@ -245,6 +245,27 @@ for (const transport of ['events', 'polls']) {
   }, TRANSPORTS[transport]);
 }
 
+live('polls that began on an older node start to watch after the update', async ({gateway, resources, pass, connect}) => {
+  Object.assign(gateway, {live: undefined, rejectsPosts: true});
+  const tab = await connect();
+  resources.allow('t');
+  const seen = watch(tab, 't');
+  await pass(60_000);
+
+  Object.assign(gateway, {live: resources, rejectsPosts: false});
+  await pass(31_000);
+  assert.deepEqual(seen.calls, ['undefined!']);
+
+  tab.states.length = 0;
+  gateway.rejectsPosts = true;
+  resources.update('t', 'a');
+  await pass(1_000);
+  resources.update('t', 'b');
+  gateway.rejectsPosts = false;
+  await pass(30_000);
+  assert.deepEqual([seen.calls, tab.states], [['undefined!', 'a!', 'b'], []]);
+}, TRANSPORTS.polls);
+
 live('a tab that is hidden for ten seconds stops watching, and catches up', async ({resources, pass, connect}) => {
   const tab = await connect();
   const renew = mock.fn(() => resources.allow('t'));
