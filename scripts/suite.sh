@@ -85,7 +85,7 @@ releases)
 		"$plain -p 2 -run ARelease ./tests/box ./tests/chaos"
 	;;
 integration)
-	others="./loadtest ./tests/year ./tests/box ./tests/messaging ./tests/waiting ./tests/isolation ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts"
+	others="./loadtest ./tests/year ./tests/box ./tests/messaging ./tests/waiting ./tests/isolation ./tests/live ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts"
 
 	TIMEOUT=${TIMEOUT:-60m} scripts/gotest.sh \
 		"$plain -p 3 -skip ^Test($tour)$|ARelease([^d]|$) ./tests/e2e ./tests/simulation ./tests/model/site $others" \

@@ -1,0 +1,329 @@
+package live
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"herald/internal/testing/await"
+)
+
+// faults are the rounds that a scenario plays in a random order. The round ends any outage that they leave.
+var faults = []struct {
+	name string
+	play func(*scenario)
+}{
+	{"no fault", func(s *scenario) {
+		s.mix()
+		s.mix()
+	}},
+	{"CLIENT KILL", func(s *scenario) {
+		s.mix()
+		s.command(pick(s, s.primaries), "CLIENT", "KILL", "TYPE", "pubsub")
+		s.mix()
+	}},
+	{"late messages", func(s *scenario) {
+		s.network.set(outage{selects: s.subscriptions(), holdReplies: true})
+		s.mix()
+	}},
+	{"late subscribing", func(s *scenario) {
+		s.network.set(outage{selects: s.subscriptions(), holdRequests: true})
+		s.addResource()
+		s.mix()
+		s.awaitUpdates()
+	}},
+	{"lost messages", func(s *scenario) {
+		selects := s.subscriptions()
+
+		s.network.set(outage{selects: selects, holdReplies: true})
+		s.mix()
+		s.network.set(outage{selects: selects, drop: true})
+		s.mix()
+		s.awaitUpdates()
+	}},
+	{"late replies", func(s *scenario) {
+		s.holdReplies()
+		s.addResource()
+		s.mix()
+		s.awaitUpdates()
+	}},
+	{"late replies after a lost subscription", (*scenario).delayRecovery},
+	{"slow readers", (*scenario).floodSlowReaders},
+}
+
+// subscriptions selects the faulty node's subscriptions. On a Cluster, it may select only one shard's.
+func (s *scenario) subscriptions() func(route) bool {
+	node := s.faulty
+	shard := s.random.IntN(len(s.primaries))
+	allShards := s.random.IntN(2) == 0
+
+	selects := func(r route) bool { return r.node == node && r.subscription && (allShards || r.shard == shard) }
+	if !s.network.has(selects) {
+		allShards = true
+	}
+
+	s.log("the fault strikes the subscription on shard %d, or on all: %t", shard, allShards)
+	await.True(s.t, "the node's subscription to pass through a proxy", func() bool { return s.network.has(selects) })
+
+	return selects
+}
+
+// holdReplies lets the faulty node's subscription overtake what the node reads from Redis.
+func (s *scenario) holdReplies() {
+	node := s.faulty
+
+	s.awaitUpdates()
+	s.unusable = node
+
+	s.log("holding the replies to node %d", node)
+	s.network.set(outage{selects: func(r route) bool { return r.node == node && !r.subscription }, holdReplies: true})
+}
+
+// delayRecovery lets a node miss denials. Then it hears new updates before it has been able to read the grants again.
+func (s *scenario) delayRecovery() {
+	selects := s.subscriptions()
+
+	s.network.set(outage{selects: selects, drop: true})
+	s.mix()
+	s.holdReplies()
+
+	// Nothing promises that a node subscribes without a reply on its other connections, so this wait may be in vain.
+	await.Within(1500*time.Millisecond, func() bool { return s.network.has(selects) })
+
+	s.mix()
+
+	for _, r := range latest(s.resources, 2*activeResources) {
+		if s.random.IntN(3) > 0 {
+			s.publish(r, 0, 0)
+		}
+	}
+
+	s.awaitUpdates()
+}
+
+// slowDown stops pages from reading until the returned function is called.
+func (s *scenario) slowDown(pages []*page) (resume func()) {
+	reading := make(chan struct{})
+
+	s.locked(func() {
+		for _, p := range pages {
+			s.log("%s stops reading", p)
+			p.reading = reading
+		}
+	})
+
+	return func() { close(reading) }
+}
+
+// floodSlowReaders sends more than a connection may queue, and takes further steps while those pages are behind.
+func (s *scenario) floodSlowReaders() {
+	var slow []*page
+	for _, user := range latest(s.users, activeUsers-1) {
+		slow = append(slow, s.pagesOf(user)...)
+	}
+
+	resume := s.slowDown(slow)
+	defer resume()
+
+	for range 18 {
+		for _, r := range latest(s.resources, 3) {
+			s.publish(r, 0, largeMessage)
+		}
+	}
+
+	s.awaitUpdates()
+	s.mix()
+	s.mix()
+	s.awaitUpdates()
+}
+
+// floodWidePages makes slow pages fall behind on all the resources that they may watch. Those updates together exceed
+// what a connection may queue, and a notification must not wait for them.
+func (s *scenario) floodWidePages() {
+	const user = "dashboard"
+
+	witness := s.open(user, "ws", s.faulty)
+
+	var slow []*page
+	for _, transport := range transports {
+		slow = append(slow, s.open(user, transport, s.faulty))
+	}
+
+	var charts []resource
+	for i := range maxWatches {
+		r := resource{About: fmt.Sprint("chart:", i)}
+		charts = append(charts, r)
+		s.grant(r, false, 0, user)
+	}
+
+	watchAll := func() {
+		for _, p := range slow {
+			for _, r := range charts {
+				p.watch(r)
+			}
+		}
+	}
+
+	s.locked(watchAll)
+	s.settle(false)
+
+	resume := s.slowDown(slow)
+
+	s.locked(func() {
+		for _, p := range slow {
+			p.updates = 0
+		}
+	})
+
+	for _, r := range slices.Repeat(charts, 2) {
+		s.publish(r, 0, largeMessage)
+	}
+
+	s.awaitUpdates()
+	id := s.notify(user)
+
+	s.await(func() []string {
+		if witness.notifications[id] {
+			return nil
+		}
+
+		return []string{"slow readers hold up the notification of another page"}
+	})
+
+	resume()
+	s.settle(false)
+
+	s.locked(func() {
+		// The kernel's buffers hold about 15 of these updates.
+		for _, p := range slow {
+			if p.transport != "poll" && p.node == witness.node && p.updatesBeforeAlert >= 40 {
+				s.violate("%s got %d large updates before its notification", p, p.updatesBeforeAlert)
+			}
+		}
+	})
+
+	// The answers to new watches are too large for a queue as well.
+	s.locked(func() {
+		for _, p := range slow {
+			clear(p.watches)
+			p.reload(s.random.IntN(nodeCount))
+		}
+
+		watchAll()
+	})
+}
+
+// killNode kills a node in the midst of other steps, and replaces it.
+func (s *scenario) killNode(victim int, ghost *page) {
+	s.awaitUpdates()
+	s.unusable = victim
+	s.mix()
+
+	gateway := s.node(victim)
+
+	// The ghost's connection stays open until the kill, but it does not watch on the next one.
+	s.locked(func() {
+		s.killed[gateway] = true
+		clear(ghost.watches)
+	})
+
+	s.log("killing node %d", victim)
+	gateway.Kill()
+
+	s.mix()
+	s.startNode(victim)
+}
+
+// startLobby starts a resource whose viewers stay for the whole scenario, also through a reload. It returns the page of
+// one more viewer, who is on the node that will be killed.
+func (s *scenario) startLobby(victim int) (ghost *page) {
+	lobby := resource{About: "lobby"}
+	s.grant(lobby, true, 0, "ana", "bo", "cy", "dan", "ghost")
+	s.grant(lobby, false, 0, "lurker")
+
+	left, right := (victim+1)%nodeCount, (victim+2)%nodeCount
+	ghost = s.open("ghost", "ws", victim)
+	reloading := s.open("cy", "ws", left)
+	secondTab := s.open("ana", "events", right)
+
+	pages := []*page{
+		ghost, reloading, secondTab,
+		s.open("ana", "ws", left), s.open("bo", "events", right), s.open("dan", "poll", left), s.open("lurker", "ws", right),
+	}
+
+	for _, p := range pages {
+		s.watch(p, lobby)
+	}
+
+	s.await(func() []string { return s.wrongViewers(pages) })
+
+	s.locked(func() {
+		secondTab.unwatch(lobby)
+
+		for _, user := range []string{"ana", "bo"} {
+			s.steadyViewers[accessKey{user, lobby}] = true
+		}
+	})
+
+	began := time.Now()
+	s.reload(reloading, right)
+	s.await(func() []string { return s.unmet(reloading, false) })
+
+	// On a busy machine, a reload can take so long that the user has left.
+	s.locked(func() { s.steadyViewers[accessKey{"cy", lobby}] = time.Since(began) < time.Second })
+
+	return ghost
+}
+
+// startShortGrants starts pages whose grant expires, and pages that renew it in time.
+func (s *scenario) startShortGrants() {
+	const ttl = 4
+
+	r := resource{About: "report"}
+	began := time.Now()
+	s.grant(r, true, ttl, "expires", "renews")
+
+	s.locked(func() {
+		s.accessOf("expires", r).expiring = true
+		s.accessOf("renews", r).expiring = true
+	})
+
+	for node, transport := range transports {
+		s.watch(s.open("expires", transport, node), r)
+		s.watch(s.open("renews", transport, node), r)
+	}
+
+	awaitAnswers := func() {
+		s.await(func() (list []string) {
+			for _, p := range s.pagesOf("renews") {
+				if w := p.watches[r]; !w.answered && !w.denied {
+					list = append(list, fmt.Sprintf("%s has no answer to its watch of %s", p, r))
+				}
+			}
+
+			return list
+		})
+	}
+
+	awaitAnswers()
+	s.grant(r, true, 0, "renews")
+
+	for _, p := range s.pagesOf("renews") {
+		s.watch(p, r)
+	}
+
+	awaitAnswers()
+
+	// On a busy machine, the renewal can come too late. Then the pages may have been denied, and are closed.
+	inTime := time.Since(began) < (ttl-1)*time.Second
+
+	s.locked(func() {
+		s.accessOf("renews", r).expiring = !inTime
+
+		for _, p := range s.pagesOf("renews") {
+			if !inTime {
+				p.unwatch(r)
+			}
+		}
+	})
+}

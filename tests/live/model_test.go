@@ -1,0 +1,245 @@
+package live
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"herald/internal/testing/gatewaytest"
+)
+
+// refusalPeriod is how long a denial refuses new grants.
+const refusalPeriod = 10 * time.Second
+
+type resource struct {
+	About     string `json:"about"`
+	Workspace string `json:"workspace,omitempty"`
+}
+
+func (r resource) String() string { return r.Workspace + "/" + r.About }
+
+// call is the time from sending a request to its response. Its effect lies somewhere in between.
+type call struct{ began, ended time.Time }
+
+// update is a POST /live. Its message names its index in model.updates.
+type update struct {
+	call
+	resource
+
+	padding int
+	version int64 // 0 for none
+	epoch   int   // the number of times that the resource had been deleted
+
+	seq   int64
+	stale bool
+	prev  int64 // set by checkUpdates
+}
+
+type message struct {
+	Update  int    `json:"update"`
+	Padding string `json:"padding,omitempty"`
+}
+
+// denial is a request of any kind that denies access.
+type denial struct {
+	call
+
+	covers func(user string, r resource) bool
+}
+
+// access is a user's access to a resource. Its zero value has never been granted.
+type access struct {
+	allowed  bool
+	expiring bool // the grant is so short that it may have ended
+	viewers  bool // by the latest grant
+
+	everViewer bool
+	firstGrant time.Time // when it was sent
+	withdrawn  []withdrawal
+}
+
+// withdrawal is the time from a denial's response until the next successful grant was sent, if there is one.
+type withdrawal struct {
+	denial  *denial
+	regrant time.Time
+}
+
+type accessKey struct {
+	user string
+	resource
+}
+
+// model is what the backend has done, and so what pages may and must receive.
+type model struct {
+	// mu guards the model and the state of all pages.
+	mu sync.Mutex
+
+	updates       []*update
+	epochs        map[resource]int
+	newest        map[resource]int64 // set by checkUpdates
+	access        map[accessKey]*access
+	denials       []*denial
+	notifications map[string][]int64 // by user
+	erased        map[string]bool
+	killed        map[*gatewaytest.Gateway]bool
+	steadyViewers map[accessKey]bool // they never leave, so once they are listed, they must stay listed
+
+	violations []string
+}
+
+func (m *model) violate(format string, args ...any) {
+	m.violations = append(m.violations, fmt.Sprintf(format, args...))
+}
+
+func (m *model) locked(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	f()
+}
+
+func (m *model) accessOf(user string, r resource) *access {
+	key := accessKey{user, r}
+	if m.access[key] == nil {
+		m.access[key] = &access{}
+	}
+
+	return m.access[key]
+}
+
+// lastDenial returns nil if the user has never been denied the resource.
+func (m *model) lastDenial(user string, r resource) *denial {
+	for _, d := range slices.Backward(m.denials) {
+		if d.covers(user, r) {
+			return d
+		}
+	}
+
+	return nil
+}
+
+func (m *model) denied(d *denial) {
+	m.denials = append(m.denials, d)
+
+	for key, a := range m.access {
+		if a.allowed && d.covers(key.user, key.resource) {
+			a.allowed = false
+			a.withdrawn = append(a.withdrawn, withdrawal{denial: d})
+		}
+	}
+}
+
+// granted checks and records the outcome of a grant that no denial has raced with.
+func (m *model) granted(user string, r resource, c call, viewers, refused bool) {
+	d := m.lastDenial(user, r)
+
+	switch {
+	case refused && (d == nil || c.began.Sub(d.ended) > refusalPeriod+time.Second):
+		m.violate("a grant of %s to %s was refused without a recent denial", r, user)
+	case !refused && d != nil && c.ended.Sub(d.began) < refusalPeriod-time.Second:
+		m.violate("a grant of %s to %s was accepted %v after a denial", r, user, c.ended.Sub(d.began))
+	}
+
+	if refused {
+		return
+	}
+
+	a := m.accessOf(user, r)
+	if !a.allowed && len(a.withdrawn) > 0 {
+		a.withdrawn[len(a.withdrawn)-1].regrant = c.began
+	}
+
+	a.allowed = true
+	a.viewers = viewers
+	a.everViewer = a.everViewer || viewers
+	a.firstGrant = cmp.Or(a.firstGrant, c.began)
+}
+
+// forbids reports whether the user had no access during the whole of a period.
+func (a *access) forbids(from, to time.Time) bool {
+	if a.firstGrant.IsZero() || to.Before(a.firstGrant) {
+		return true
+	}
+
+	return slices.ContainsFunc(a.withdrawn, func(w withdrawal) bool {
+		return from.After(w.denial.ended) && (w.regrant.IsZero() || to.Before(w.regrant))
+	})
+}
+
+// checkUpdates puts each resource's updates in order, and checks their responses. All of them must have returned.
+func (m *model) checkUpdates() {
+	byResource := map[resource][]*update{}
+	for _, u := range m.updates {
+		byResource[u.resource] = append(byResource[u.resource], u)
+	}
+
+	for r, updates := range byResource {
+		// A stale update has the seq of the stored one, and goes after it.
+		slices.SortStableFunc(updates, func(a, b *update) int {
+			return cmp.Or(cmp.Compare(a.seq, b.seq), cmp.Compare(rank(a), rank(b)))
+		})
+
+		last := m.checkOrder(updates)
+
+		m.newest[r] = 0
+		if last.epoch == m.epochs[r] {
+			m.newest[r] = last.seq
+		}
+	}
+}
+
+func rank(u *update) int {
+	if u.stale {
+		return 1
+	}
+
+	return 0
+}
+
+// checkOrder replays the sorted updates of one resource, and returns the last one that was stored.
+func (m *model) checkOrder(updates []*update) *update {
+	stored := &update{}
+	version := int64(0)
+
+	for _, u := range updates {
+		if u.epoch != stored.epoch {
+			stored = &update{epoch: u.epoch}
+			version = 0
+		}
+
+		if wantStale := u.version != 0 && u.version <= version; u.stale != wantStale {
+			m.violate("%s had version %d, and an update with version %d got stale=%t", u.resource, version, u.version, u.stale)
+		}
+
+		if u.stale {
+			if u.seq != stored.seq {
+				m.violate("a stale update of %s got seq %d, but %d was stored", u.resource, u.seq, stored.seq)
+			}
+
+			continue
+		}
+
+		if u.seq == stored.seq || u.seq < u.began.UnixMicro() || u.ended.Before(stored.began) {
+			m.violate("an update of %s, sent at %d, got seq %d after %d", u.resource, u.began.UnixMicro(), u.seq, stored.seq)
+		}
+
+		u.prev = stored.seq
+		stored = u
+		version = cmp.Or(u.version, version)
+	}
+
+	return stored
+}
+
+// storedBefore returns the highest seq that the resource is known to have had at a time.
+func (m *model) storedBefore(r resource, at time.Time) (seq int64) {
+	for _, u := range m.updates {
+		if u.resource == r && u.ended.Before(at) {
+			seq = max(seq, u.seq)
+		}
+	}
+
+	return seq
+}
