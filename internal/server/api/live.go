@@ -37,11 +37,11 @@ func Live(store *live.Store, watches *watch.Dispatcher) module.Module {
 			{Pattern: "GET /live", Guard: guard, Handle: a.get},
 			{
 				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Filters: []string{"about", "workspace"}, Strict: true,
-				Rejects: module.Subset, Narrow: "this route removes the update and denies everybody; for some users, use POST /live/access",
+				Rejects: module.Subset | module.Workspaces, Narrow: "this route removes the update and denies everybody; for some users, use POST /live/access",
 			},
 			{
 				Pattern: "DELETE /users/:user/live", Guard: guard, Handle: module.OfUser(a.denyUser), Filters: []string{"workspace"}, Strict: true,
-				Rejects: module.Subset, Narrow: "this route denies every resource, or those of a ?workspace=; for one, use POST /live/access",
+				Rejects: module.Subset | module.Workspaces, Narrow: "this route denies every resource, or those of a ?workspace=; for one, use POST /live/access",
 			},
 		},
 		Erase:      func(ctx context.Context, userID string) error { return store.DenyUser(ctx, userID, "") },
