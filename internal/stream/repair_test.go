@@ -74,7 +74,8 @@ func TestARepairTellsAClientThatIsAheadWhatHasChanged(t *testing.T) {
 	b.recall(id)
 	b.publish("3")
 	b.resubscribe(b.n.hub)
-	ahead.expect("read", fmt.Sprint("recall ", id))
+	behind.expect("missed")
+	ahead.expect("missed", "read", fmt.Sprint("recall ", id))
 	for _, c := range []*client{behind, ahead} {
 		for got := c.next(); got != "3"; got = c.next() {
 			if got != "read" && got != fmt.Sprint("recall ", id) {
@@ -101,7 +102,7 @@ func TestARepairRepeatsARecallThatHasOvertakenIt(t *testing.T) {
 			b.n.announce(notify.Frame{Event: "notification", ID: b.publish("3"), Prev: id, JSON: `{"type":"notification","message":3}`})
 		},
 	})
-	c.expect(fmt.Sprint("recall ", id), "2", fmt.Sprint("recall ", id), "3")
+	c.expect("missed", fmt.Sprint("recall ", id), "2", fmt.Sprint("recall ", id), "3")
 }
 
 // The next hello would have the read position too, but would make the notification read again.
@@ -134,6 +135,7 @@ func TestARepairSendsTheReadPositionOnlyToWhoeverLacksIt(t *testing.T) {
 		b.readUpTo(id)
 		expectUpTo(c, id)
 		b.resubscribe(b.n.hub)
+		c.expect("missed")
 		expectUpTo(c, 0)
 	})
 	t.Run("in hello or in a repair", func(t *testing.T) {
@@ -145,9 +147,12 @@ func TestARepairSendsTheReadPositionOnlyToWhoeverLacksIt(t *testing.T) {
 		}
 		late := b.connectLive(id)
 		b.resubscribe(b.n.hub)
+		early.expect("missed")
 		expectUpTo(early, id)
+		late.expect("missed")
 		expectUpTo(late, 0)
 		b.resubscribe(b.n.hub)
+		early.expect("missed")
 		expectUpTo(early, 0)
 	})
 }
