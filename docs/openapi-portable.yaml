@@ -170,6 +170,7 @@ info:
     | `POST /users/{user}/inbox/read` | A selection, `workspace` or `tenant`. Put filters in the body. |
     | Deleting a user's notifications in a workspace, removing a user from a workspace, or deleting a workspace | A selection, including `about`. |
     | Deleting or editing notifications by `about` | Any selection other than `ref`, `kind` and `workspace`. |
+    | Deleting a live resource, or denying a user every resource | A selection or `tenant`. Put `workspace` in the query. |
     | Deleting one notification or a broadcast | A parameter that names a part of it, such as `channel` or `event`. |
     | Deleting or editing a broadcast | A parameter that names some of its recipients, such as `userId`, `topic` or `except`. |
     | Discarding messages | A selection or `workspace`. Put them in the body. |
@@ -1906,6 +1907,7 @@ paths:
             schema:
               type: object
               required: [about, message]
+              additionalProperties: false
               properties:
                 about: {$ref: '#/components/schemas/LiveAbout'}
                 workspace: {$ref: '#/components/schemas/LiveWorkspace', x-omitempty: true}
@@ -1918,6 +1920,7 @@ paths:
                     stored version.
                   type: [integer, 'null']
                   format: int64
+                  minimum: 0
                   maximum: 9007199254740992
                   x-omitempty: true
                 ttl:
@@ -2025,7 +2028,7 @@ paths:
       summary: Allow or deny users
       description: |
         Grants users access to a resource's updates, or withdraws it. Allow a user when you serve
-        the page, before you read the page's data. `allow` and `deny` can have up to 1,000 IDs
+        the page, before you read the page's data. `allow` and `deny` must have 1 to 1,000 IDs
         together.
 
         No update that you publish after a denial has returned reaches that user. For ten seconds,
@@ -2046,6 +2049,7 @@ paths:
             schema:
               type: object
               required: [about]
+              additionalProperties: false
               properties:
                 about: {$ref: '#/components/schemas/LiveAbout'}
                 workspace: {$ref: '#/components/schemas/LiveWorkspace', x-omitempty: true}

@@ -183,6 +183,30 @@ func ExampleClient_Mute() {
 	}
 }
 
+func ExampleClient_UpdateLive() {
+	_, err := herald.UpdateLive(ctx, sdk.LiveUpdate{
+		About:   "ticket:17",
+		Message: map[string]any{"status": "closed"},
+		Version: new(int64(8)),
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ExampleClient_ChangeLiveAccess() {
+	grant, err := herald.ChangeLiveAccess(ctx, sdk.LiveAccess{
+		About:   "ticket:17",
+		Allow:   []string{"ana"},
+		Viewers: true,
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	fmt.Println(grant.Refused)
+}
+
 func ExampleClient_AddMembers() {
 	_, err := herald.AddMembers(ctx, "issue:17", []string{"ana", "bo"})
 	if err != nil {

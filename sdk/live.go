@@ -22,7 +22,7 @@ type LiveUpdate struct {
 	// The content: any JSON value of up to 16 KiB.
 	Message any `json:"message"`
 
-	// An integer up to 2^53, such as your row's version. Herald drops the update unless it is higher
+	// An integer from 0 to 2^53, such as a row's version. Herald drops the update unless it is higher
 	// than the stored version. An update without one always wins. It is a pointer, because 0 is a
 	// version too.
 	Version *int64 `json:"version,omitzero"`

@@ -775,7 +775,7 @@ class Herald:
             grant = herald.change_live_access(
                 {"about": "ticket:17", "allow": ["ana"], "viewers": True}
             )
-            print(grant["seq"])
+            print(grant["refused"])
         """
         return cast(schema.LiveAccessResult, change_access(self._transport, access))
 

@@ -1633,7 +1633,7 @@ class LiveUpdate(_LiveUpdate, total=False):
     resource.
     """
     version: int
-    """An integer up to 2^53, such as your row's version. Herald drops the update unless it is
+    """An integer from 0 to 2^53, such as a row's version. Herald drops the update unless it is
     higher than the stored version. An update without one always wins.
     """
     ttl: Duration

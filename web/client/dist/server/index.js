@@ -1004,11 +1004,13 @@ var Herald = class {
    * @returns The resource's current `seq`, and the users whose grants were refused.
    * @example
    * ```ts
-   * const {seq} = await herald.changeLiveAccess({
+   * const grant = await herald.changeLiveAccess({
    *   about: 'ticket:17',
    *   allow: ['ana'],
    *   viewers: true,
    * });
+   *
+   * console.log(grant.refused);
    * ```
    */
   async changeLiveAccess(access, options) {

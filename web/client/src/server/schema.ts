@@ -1532,7 +1532,7 @@ export interface LiveUpdate {
   /** The content: any JSON value of up to 16 KiB. */
   message: unknown;
   /**
-   * An integer up to 2^53, such as your row's version. Herald drops the update unless it is higher
+   * An integer from 0 to 2^53, such as a row's version. Herald drops the update unless it is higher
    * than the stored version. An update without one always wins.
    */
   version?: number;

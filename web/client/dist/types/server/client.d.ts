@@ -542,11 +542,13 @@ export declare class Herald {
      * @returns The resource's current `seq`, and the users whose grants were refused.
      * @example
      * ```ts
-     * const {seq} = await herald.changeLiveAccess({
+     * const grant = await herald.changeLiveAccess({
      *   about: 'ticket:17',
      *   allow: ['ana'],
      *   viewers: true,
      * });
+     *
+     * console.log(grant.refused);
      * ```
      */
     changeLiveAccess(access: LiveAccess, options?: CallOptions): Promise<LiveAccessResult>;
