@@ -17,19 +17,23 @@ import (
 )
 
 type compareCmd struct {
-	Quick  bool     `help:"One short round with fewer sockets, at most two and a half minutes: a smoke test."`
-	Rounds int      `placeholder:"N" help:"Rounds through all servers (default 3; fewer if time runs out)."`
-	Only   []string `placeholder:"KIND" enum:"${kinds}" help:"Measure only these servers, and always herald."`
-	Strict bool     `hidden:"" help:"Exit with 3 if a goal is not reached."`
+	Quick   bool     `help:"One short round with fewer sockets, at most four minutes: a smoke test."`
+	Rounds  int      `placeholder:"N" help:"Rounds through all servers (default 3; fewer if time runs out)."`
+	Only    []string `placeholder:"KIND" enum:"${kinds}" help:"Measure only these servers, and always herald."`
+	Live    bool     `help:"Measure only live resources, beside socket.io's rooms and nchan's channels, in about four minutes."`
+	Program string   `type:"existingfile" placeholder:"FILE" help:"Measure this gateway program (default: that of this checkout)."`
+	Strict  bool     `hidden:"" help:"Exit with 3 if a goal is not reached."`
 	outputFlags
 }
 
 // plan sets the load and the durations of a comparison.
 type plan struct {
-	limit  time.Duration // for the whole comparison
-	rounds int
-	suite  scenario.SuiteOptions
-	idle   idlePlan
+	limit    time.Duration // for the whole comparison
+	rounds   int
+	suite    scenario.SuiteOptions
+	idle     idlePlan
+	onlyLive bool
+	program  string // of the gateway; "": build it
 }
 
 type idlePlan struct {
@@ -39,7 +43,7 @@ type idlePlan struct {
 
 func (c compareCmd) plan() plan {
 	p := plan{
-		limit: 14 * time.Minute, rounds: 3, idle: idlePlan{15000, time.Minute},
+		limit: 18 * time.Minute, rounds: 3, idle: idlePlan{15000, time.Minute}, onlyLive: c.Live, program: c.Program,
 		suite: scenario.SuiteOptions{
 			Options: scenario.Options{
 				Users: 5000, Connections: 5000, Publishers: 32, Message: 200, WarmUp: time.Second, Concurrency: 32, Window: 4096,
@@ -48,7 +52,7 @@ func (c compareCmd) plan() plan {
 		},
 	}
 	if c.Quick {
-		p.limit, p.rounds, p.idle = 150*time.Second, 1, idlePlan{3000, 10 * time.Second}
+		p.limit, p.rounds, p.idle = 4*time.Minute, 1, idlePlan{3000, 10 * time.Second}
 		s := &p.suite
 		s.Users, s.Connections, s.WarmUp = 2000, 2000, 500*time.Millisecond
 		s.FirstWarmUp, s.Publish, s.FixedRateTime, s.Redis, s.Fanout = 2*time.Second, 1500*time.Millisecond, 1500*time.Millisecond, time.Second, time.Second
@@ -96,12 +100,17 @@ func (c compareCmd) finish(r *report.Report) error {
 var errTimeIsUp = errors.New("the timeout was reached")
 
 func (c compareCmd) kinds() []target.Kind {
-	if len(c.Only) == 0 {
-		return target.Kinds
-	}
 	return slices.DeleteFunc(slices.Clone(target.Kinds), func(k target.Kind) bool {
-		return k != target.Herald && !slices.ContainsFunc(c.Only, func(name string) bool { return target.Kind(name) == k })
+		chosen := k == target.Herald || len(c.Only) == 0 || slices.Contains(c.Only, string(k))
+		return !chosen || c.Live && liveLoads[k] == nil
 	})
+}
+
+// liveLoads names each server's live loads. Their names are also those of their parts.
+var liveLoads = map[target.Kind][]string{
+	target.Herald:   {"live-one", "notify-one", "live-many", "live-own", "notify-own"},
+	target.SocketIO: {"live-one", "live-many"},
+	target.Nchan:    {"live-one", "live-many"},
 }
 
 // comparison is a comparison in progress.
@@ -126,6 +135,9 @@ func newComparison(ctx context.Context, p plan, pr *progress, kinds []target.Kin
 	var err error
 	if c.program, err = os.Executable(); err != nil {
 		return nil, err
+	}
+	if p.program != "" {
+		c.builder.Use(p.program)
 	}
 	pr.of("compare")
 	pr.phase("building the gateway", 20*time.Second)
@@ -175,12 +187,9 @@ func (c *comparison) note(format string, args ...any) {
 // turn measures one server once. A failure of the gateway fails the comparison; a
 // peer that fails becomes a note.
 func (c *comparison) turn(ctx context.Context, kind target.Kind) error {
-	err := c.suite(ctx, kind)
-	if err == nil && kind == target.Herald {
-		err = errors.Join(c.normal(ctx), c.stored(ctx))
-	}
-	if err == nil && kind != target.BaselineUnlimited {
-		err = c.confined(ctx, kind)
+	err := c.live(ctx, kind)
+	if err == nil && !c.plan.onlyLive {
+		err = c.notifications(ctx, kind)
 	}
 	if err != nil && (kind == target.Herald || ctx.Err() != nil) && !errors.Is(context.Cause(ctx), errTimeIsUp) {
 		return fmt.Errorf("%s: %w", kind.Title(), err)
@@ -189,6 +198,28 @@ func (c *comparison) turn(ctx context.Context, kind target.Kind) error {
 		c.note("%s: %v", kind.Title(), err)
 	}
 	return nil
+}
+
+func (c *comparison) live(ctx context.Context, kind target.Kind) (err error) {
+	o := c.plan.suite
+	o.InFlight, o.WarmUp, o.Duration = 4, o.FirstWarmUp, o.Fanout
+	for _, name := range liveLoads[kind] {
+		err = errors.Join(err, c.measure(ctx, kind, name, loadNamed(name).spec, o.Options))
+	}
+	return err
+}
+
+func (c *comparison) notifications(ctx context.Context, kind target.Kind) error {
+	err := c.suite(ctx, kind)
+	if err == nil && kind == target.Herald { // the other servers lack the features
+		o := c.plan.suite
+		o.Duration = o.Publish
+		err = errors.Join(c.measure(ctx, kind, scenario.PartNormal, normalUse, o.Options), c.stored(ctx))
+	}
+	if err == nil && kind != target.BaselineUnlimited {
+		err = c.confined(ctx, kind)
+	}
+	return err
 }
 
 func (c *comparison) suite(ctx context.Context, kind target.Kind) error {
@@ -220,13 +251,13 @@ func (c *comparison) confined(ctx context.Context, kind target.Kind) error {
 	return err
 }
 
-// normal measures normal use, for which the other servers lack the features.
-func (c *comparison) normal(ctx context.Context) error {
-	o, _ := c.plan.suite.Fit()
-	o.Duration = c.plan.suite.Publish
-	run, _, err := (&measurement{spec: normalUse, scenarioCmd: ownGateway}).one(ctx, c.pr, c.builder, o)
+// measure runs one load on a new server.
+func (c *comparison) measure(ctx context.Context, kind target.Kind, part string, s spec, o scenario.Options) error {
+	m := &measurement{spec: s}
+	m.Start = string(kind)
+	run, _, err := m.one(ctx, c.pr, c.builder, o)
 	if err == nil {
-		c.done(target.Herald, scenario.PartNormal, run)
+		c.done(kind, part, run)
 	}
 	return err
 }

@@ -17,6 +17,9 @@ import (
 // connect one after another and are then measured at the same time: together they
 // use a few percent of a core.
 func (c *comparison) idle(ctx context.Context) error {
+	if c.plan.onlyLive {
+		return nil
+	}
 	c.pr.of("idle")
 	var all []*runner
 	defer func() {

@@ -3,8 +3,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -24,6 +26,10 @@ type rowSpec struct {
 	more   bool // more is better
 	least  goal
 	aim    goal
+
+	// The ratio is to the raw server in the same part, unless these name another server or part.
+	versus     target.Kind
+	versusPart string
 }
 
 // goal is a limit on the gateway's value, or on its ratio to the raw server.
@@ -65,11 +71,34 @@ var rowSpecs = []rowSpec{
 	{name: "CPU per idle connection and second", part: scenario.PartIdle, metric: scenario.CPUPerIdle, unit: measure.Seconds, least: value(2.2 * micro), aim: value(1.7 * micro)},
 }
 
-// parts lists the parts of a comparison in the order of the table.
-var parts = []string{
-	scenario.PartNormal, scenario.PartPublish, scenario.PartPublish8, scenario.PartFixedRate, scenario.PartConfined, scenario.PartRedis, scenario.PartStored, scenario.PartFanout1, scenario.PartFanout4,
-	scenario.PartConnect, scenario.PartIdle,
+// liveRowSpecs holds the rows about live resources, which follow the others.
+var liveRowSpecs = []rowSpec{
+	rateRow("one live resource, {sockets} viewers; ratio to socket.io", "live-one", target.SocketIO, "", 2, 2),
+	rateRow("… ratio to nchan", "live-one", target.Nchan, "", 1, 2),
+	rateRow("… ratio to one user with {sockets} sockets", "live-one", target.Herald, "notify-one", 1, 1),
+	{name: "… frames skipped, and not counted", part: "live-one", metric: scenario.Skipped, unit: measure.Share},
+	{name: "… memory per watch", part: "live-one", metric: scenario.BytesPerWatch, unit: measure.Bytes, least: value(300), aim: value(300)},
+	{name: "one user with {sockets} sockets", part: "notify-one", metric: scenario.Rate, unit: measure.PerSecond, more: true},
+	rateRow("live resources of ten viewers; ratio to socket.io", "live-many", target.SocketIO, "", 2, 2),
+	rateRow("… ratio to nchan", "live-many", target.Nchan, "", 1, 2),
+	{name: "… frames skipped, and not counted", part: "live-many", metric: scenario.Skipped, unit: measure.Share},
+	rateRow("POST /live, one viewer each; ratio to POST /notify", "live-own", target.Herald, "notify-own", 1, 1),
+	{name: "… memory per watch", part: "live-own", metric: scenario.BytesPerWatch, unit: measure.Bytes, least: value(300), aim: value(300)},
+	{name: "POST /notify, one socket each", part: "notify-own", metric: scenario.Rate, unit: measure.PerSecond, more: true},
 }
+
+// rateRow returns a row whose goals are ratios to the rate of another server or part.
+func rateRow(name, part string, versus target.Kind, versusPart string, least, aim float64) rowSpec {
+	return rowSpec{name, part, scenario.Rate, measure.PerSecond, true, ratio(least), ratio(aim), versus, versusPart}
+}
+
+// parts lists the parts of a comparison in the order of the table.
+var parts = func() (list []string) {
+	for _, l := range slices.Concat(rowSpecs, liveRowSpecs) {
+		list = append(list, l.part)
+	}
+	return slices.Compact(list)
+}()
 
 // report builds the table and collects the results behind it.
 func (c *comparison) report() *report.Report {
@@ -92,7 +121,11 @@ func (c *comparison) report() *report.Report {
 		}
 	}
 	r.Notes = c.notes
-	for _, l := range rowSpecs {
+	rows := liveRowSpecs
+	if !c.plan.onlyLive {
+		rows = slices.Concat(rowSpecs, rows)
+	}
+	for _, l := range rows {
 		r.Table.Rows = append(r.Table.Rows, c.row(l, medians))
 	}
 	return r
@@ -114,22 +147,17 @@ func (c *comparison) row(l rowSpec, medians map[target.Kind]map[string]measure.R
 		"{publishers}", thousands(o.Publishers), "{sockets}", thousands(o.Connections), "{idle}", thousands(c.plan.idle.connections),
 	).Replace(l.name)
 	row := report.Row{Name: name, Unit: l.unit, More: l.more}
-	var ours, theirs *float64
 	for _, kind := range c.kinds {
 		var v *float64
 		if m, ok := medians[kind][l.part].Median(l.metric); ok {
 			v = &m
 		}
 		row.Values = append(row.Values, v)
-		switch kind {
-		case target.Herald:
-			ours = v
-		case target.Raw:
-			theirs = v
-		}
 	}
-	if ours != nil && theirs != nil && *theirs > 0 {
-		q := *ours / *theirs
+	ours := row.Values[0]
+	theirs, _ := medians[cmp.Or(l.versus, target.Raw)][cmp.Or(l.versusPart, l.part)].Median(l.metric)
+	if ours != nil && theirs > 0 {
+		q := *ours / theirs
 		row.Ratio = &q
 	}
 	if l.least != (goal{}) {
@@ -182,7 +210,7 @@ func (l rowSpec) reached(g goal, ours, ratio *float64) (ok, known bool) {
 
 // printTable writes the table as text.
 func printTable(w io.Writer, r *report.Report) {
-	fmt.Fprintf(w, "%s, in %s. Ratio: %s to “%s”.\n\n", r.Title, time.Duration(r.Took*1e9).Round(time.Second), r.Table.Servers[0], r.Table.Against)
+	fmt.Fprintf(w, "%s, in %s. Ratio: %s to “%s”, unless the row names another.\n\n", r.Title, time.Duration(r.Took*1e9).Round(time.Second), r.Table.Servers[0], r.Table.Against)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "\t%s\tratio\tgoal\t\n", strings.Join(r.Table.Servers, "\t"))
 	for _, row := range r.Table.Rows {

@@ -9,9 +9,34 @@ import (
 	"time"
 
 	"herald/internal/testing/redistest"
+	"herald/loadtest/report"
 	"herald/loadtest/scenario"
 	"herald/loadtest/target"
 )
+
+// The live loads alone fill every row about them.
+func TestComparisonOfLiveResources(t *testing.T) {
+	program := patientGateway(t, builtGateway(t), "")
+	const short = 200 * time.Millisecond
+	command := compareCmd{Quick: true, Live: true, Program: program}
+	p := command.plan()
+	p.suite.Connections = 40
+	p.suite.WarmUp, p.suite.FirstWarmUp, p.suite.Fanout = short, short, short
+	r := compareServers(t, p, command.kinds())
+	if len(r.Table.Rows) != len(liveRowSpecs) {
+		t.Fatalf("%d rows", len(r.Table.Rows))
+	}
+	for _, row := range r.Table.Rows {
+		if !row.Known(0) || row.Goal != "" && row.Met == "" {
+			t.Errorf("%s: %s, goal met: %q; %q", row.Name, row.Value(0), row.Met, r.Notes)
+		}
+	}
+	for _, result := range r.Results {
+		if failed(result) {
+			t.Errorf("%s, %s: %q", result.Server, result.Scenario, result.Notes())
+		}
+	}
+}
 
 // A small comparison measures every part of each server.
 func TestComparison(t *testing.T) {
@@ -25,18 +50,8 @@ func TestComparison(t *testing.T) {
 	p.idle = idlePlan{connections: 40, hold: short}
 	p.suite.Users, p.suite.Connections, p.suite.Publishers, p.suite.FixedRate = 20, 20, 2, 100
 	p.suite.WarmUp, p.suite.FirstWarmUp, p.suite.Publish, p.suite.FixedRateTime, p.suite.Redis, p.suite.Fanout = short, short, short, short, short, short
-	pr := startProgress(io.Discard, 0)
-	defer pr.close()
-	c, err := newComparison(t.Context(), p, pr, []target.Kind{target.Herald, target.Raw})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.close()
-	if err := c.all(t.Context(), time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	r := c.report()
-	for i, row := range r.Table.Rows {
+	r := compareServers(t, p, []target.Kind{target.Herald, target.Raw})
+	for i, row := range r.Table.Rows[:len(rowSpecs)] {
 		both := !strings.Contains(row.Name, "stored") && !strings.Contains(row.Name, "the delivering node") && !strings.HasPrefix(row.Name, "RSS") // memory of a few sockets is noise
 		if both && (!row.Known(0) || row.Known(1) == (rowSpecs[i].part == scenario.PartNormal) || *row.Values[0] < 0) {
 			t.Errorf("%s: %s, %s", row.Name, row.Value(0), row.Value(1))
@@ -54,4 +69,19 @@ func TestComparison(t *testing.T) {
 			}
 		}
 	}
+}
+
+func compareServers(t *testing.T, p plan, kinds []target.Kind) *report.Report {
+	t.Helper()
+	pr := startProgress(io.Discard, 0)
+	defer pr.close()
+	c, err := newComparison(t.Context(), p, pr, kinds)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	if err := c.all(t.Context(), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	return c.report()
 }

@@ -123,6 +123,11 @@ func costOnCluster(run func(context.Context, *scenario.Env, scenario.Options) (*
 	return spec{run: run, setup: setup, defaults: scenario.Options{Users: 1000, Members: 3000, Publishers: 16}}
 }
 
+// live returns the spec of a live load. The limit on updates is on but out of reach, like that on notifications.
+func live(l scenario.Live) spec {
+	return spec{run: l.Run, setup: target.Setup{Flags: []string{anySockets, "--live-limit=1000000000/1m"}}, defaults: scenario.Options{InFlight: 4}}
+}
+
 const defaultEmailRate = "--email-rate=50/s"
 
 var (
@@ -163,6 +168,11 @@ var loads = []load{
 	{"everyone", "an announcement to 1,000,000 --members, of whom 10,000 --users are online", spec{run: scenario.Everyone, setup: memoryOn(target.Setup{}).setup, defaults: scenario.Options{Members: 1_000_000, Users: 10_000}}},
 	{"ephemeral", "ephemeral broadcasts to 10,000 online --users; more --members are offline", spec{run: scenario.Traffic{}.Ephemeral, setup: patient, defaults: online}},
 	{"ephemeral-preferences", "the same with preferences on every user", spec{run: withPreferences(scenario.Traffic{}).Ephemeral, setup: patient, defaults: online}},
+	{"live-one", "updates of one live resource with 5,000 viewers (--connections), 4 --in-flight; bytes per watch", live(scenario.Live{})},
+	{"live-many", "the same for 500 resources with ten viewers each", live(scenario.Live{Viewers: 10})},
+	{"live-own", "the same for 5,000 resources with one viewer each: the rate of POST /live", live(scenario.Live{Viewers: 1})},
+	{"notify-one", "like live-one, with notifications to one user who has all the sockets", live(scenario.Live{Notify: true})},
+	{"notify-own", "like live-own, with POST /notify to 5,000 users", live(scenario.Live{Viewers: 1, Notify: true})},
 	{"memory", "Redis's bytes for a user with 1, 10 and 100 notifications, and for an idempotency record", memoryOn(target.Setup{})},
 	{"cluster-memory", "the same on a Redis Cluster", memoryOn(cluster)},
 	{"history", "Redis's bytes for a notification of 231 bytes, without and with an email", historySpec()},

@@ -182,7 +182,8 @@ func TestPlans(t *testing.T) {
 		s := p.suite
 		// The timed phases of all servers and rounds fit into the limit.
 		turn := s.FirstWarmUp + s.WarmUp + 2*s.Publish + 2*(s.WarmUp+s.FixedRateTime) + s.WarmUp + s.Redis + 2*(s.WarmUp+s.Fanout)
-		if total := time.Duration(p.rounds*len(target.Kinds))*turn + p.idle.hold; total > p.limit*9/10 {
+		live := 9 * (s.FirstWarmUp + s.Fanout) // five loads for Herald, two for each peer
+		if total := time.Duration(p.rounds*len(target.Kinds))*turn + time.Duration(p.rounds)*live + p.idle.hold; total > p.limit*9/10 {
 			t.Errorf("quick %t: %v of %v", c.Quick, total, p.limit)
 		}
 	}
@@ -286,6 +287,8 @@ func TestEndToEnd_Race(t *testing.T) {
 		{[]string{"load", "bystander", "--max-errors=0", "--min-rate=1"}, 0, []string{scenario.LargeAlone, scenario.BystanderWait}},
 		{[]string{"redis", "--rate=500", "--max-lost=0", "--max-disorder=0"}, 0, []string{scenario.Rate}},
 		{[]string{"fanout", "--in-flight=4", "--max-lost=0"}, 0, []string{"broadcast p50", scenario.Rate}},
+		{[]string{"load", "live-one", "--max-lost=0", "--max-duplicates=0", "--max-errors=0", "--min-rate=1"}, 0, []string{scenario.Skipped, "broadcast p50"}},
+		{sound("live-many"), 0, []string{scenario.Skipped}}, {sound("live-own"), 0, costs}, {sound("notify-one"), 0, costs}, {sound("notify-own"), 0, costs},
 		{[]string{"idle", "--max-errors=0", "--max-lost=0"}, 0, []string{"rss", scenario.CPUPerIdle}},
 		{[]string{"storm", "--max-lost=0", "--max-disorder=0"}, 0, []string{scenario.BackAfter, scenario.CaughtUp}},
 		{[]string{"slow", "--rate=200", "--message=4096", "--max-lost=0", "--max-disorder=0"}, 0, []string{scenario.SlowClosed, "lost by slow sockets"}},

@@ -100,7 +100,7 @@ func failed(r measure.Result) bool { return max(r.Most(scenario.Errors), r.Most(
 
 // compared reports whether the table shows a metric.
 func compared(metric string) bool {
-	return slices.Contains([]string{scenario.Rate, scenario.LargeAlone, scenario.AllReached, scenario.PeakRSS, scenario.RedisInstructions, scenario.RedisIdle, scenario.RedisScripts, scenario.Syncs, scenario.Commands, scenario.RoundTrips, scenario.ServersWorth, scenario.IdleCommands}, metric) || strings.Contains(metric, "cpu per ") ||
+	return slices.Contains([]string{scenario.Rate, scenario.LargeAlone, scenario.AllReached, scenario.PeakRSS, scenario.RedisInstructions, scenario.RedisIdle, scenario.RedisScripts, scenario.Syncs, scenario.Commands, scenario.RoundTrips, scenario.ServersWorth, scenario.IdleCommands, scenario.Skipped, scenario.BytesPerWatch}, metric) || strings.Contains(metric, "cpu per ") ||
 		strings.HasPrefix(metric, "redis memory") || strings.HasPrefix(metric, "bystander") || strings.HasPrefix(metric, scenario.Overtaken)
 }
 

@@ -241,5 +241,5 @@ func (t Traffic) Ephemeral(ctx context.Context, st *Env, o Options) (*measure.Ru
 		return nil, err
 	}
 	st.patience = stalled // broadcasts queue at the gateway after their response
-	return st.fanoutTo(ctx, users(o.Users), st.Server.Broadcast(toTopic+`"ephemeral":true,"kind":"order.shipped",`, wire.Message(o.Message)), o)
+	return st.fanoutTo(ctx, users(o.Users), 1, st.Server.Broadcast(toTopic+`"ephemeral":true,"kind":"order.shipped",`, wire.Message(o.Message)), o)
 }

@@ -69,6 +69,11 @@ func (st *Env) deliver(ctx context.Context, run *measure.Run, snap snapshot, cal
 	recorded := snap.set.Record()
 	a := caller.Do(ctx, w)
 	expected := int64(a.OK) * perRequest
+	if snap.skipped != nil {
+		skipped := snap.skipped()
+		run.Add(Skipped, measure.Share, float64(skipped)/float64(max(1, expected)))
+		expected -= skipped
+	}
 	got := snap.await(ctx, expected)
 	addResponses(run, a, recorded())
 	err = ob.end(run, perMessage, got)

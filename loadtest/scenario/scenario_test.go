@@ -22,8 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // A broadcast ends once, when its last socket is reached, on any thread.
 func TestBroadcasts(t *testing.T) {
 	const sockets = 1000
-	b := newBroadcasts(sockets)
-	taken := b.record()
+	b := newAudience(sockets, 1).groups[0]
 	for round := range int64(3 * maxSlots) {
 		if !b.admits(1) {
 			t.Fatal("no broadcast is admitted")
@@ -36,34 +35,83 @@ func TestBroadcasts(t *testing.T) {
 		for range 4 {
 			all.Go(func() {
 				for range sockets / 4 {
-					b.delivered(nil, wire.Stamp{Number: uint32(n)})
+					b.delivered(wire.Stamp{Number: uint32(n)})
 				}
 			})
 		}
 		all.Wait()
-		b.delivered(nil, wire.Stamp{Number: uint32(n)}) // a duplicate
+		b.delivered(wire.Stamp{Number: uint32(n)}) // a duplicate
 		if b.open() != 0 {
 			t.Fatalf("%d open after round %d", b.open(), round)
 		}
 	}
-	if got := taken().Count(); got != 3*maxSlots {
+	if got := b.took.take().Count(); got != 3*maxSlots {
 		t.Errorf("%d latencies", got)
 	}
 }
 
 func TestBroadcastsThatFailAreAbandoned(t *testing.T) {
-	b := newBroadcasts(2)
+	b := newAudience(2, 1).groups[0]
 	n := b.begin(loop.Now())
-	b.delivered(nil, wire.Stamp{Number: uint32(n)})
+	b.delivered(wire.Stamp{Number: uint32(n)})
 	b.abandon(n)
 	b.abandon(n)
-	b.delivered(nil, wire.Stamp{Number: uint32(n)}) // late
-	if b.open() != 0 || !b.await(t.Context(), 0) {
+	b.delivered(wire.Stamp{Number: uint32(n)}) // late
+	if b.open() != 0 {
 		t.Errorf("%d open", b.open())
 	}
 	b.begin(loop.Now() - 2*abandonAfter) // never delivered
 	if b.admits(1); !b.admits(1) {
 		t.Error("a broadcast that never arrives blocks the others")
+	}
+}
+
+// Only an update that is older, by seq, than one that has reached every socket counts as skipped.
+func TestSkippedUpdatesEndAndAreCounted(t *testing.T) {
+	b := newAudience(3, 1).groups[0]
+	for range 4 {
+		b.begin(loop.Now())
+	}
+	reach := func(n uint32, sockets int) {
+		for range sockets {
+			b.delivered(wire.Stamp{Number: n})
+		}
+	}
+	expect := func(open, skipped int64) {
+		t.Helper()
+		b.admits(1)
+		if b.open() != open || b.skipped.Load() != skipped {
+			t.Fatalf("%d open and %d skipped, want %d and %d", b.open(), b.skipped.Load(), open, skipped)
+		}
+	}
+
+	// The first request was overtaken by the others, and is the newest update.
+	b.accepted(0, []byte(`{"ok":true,"seq":1799000000000004}`))
+	b.accepted(1, []byte(`{"ok":true,"seq":1799000000000001}`))
+	b.accepted(3, []byte(`{"ok":true,"seq":1799000000000003}`))
+	reach(1, 1)
+	reach(3, 2)
+	expect(4, 0)
+
+	reach(3, 1)
+	expect(2, 2)
+
+	b.accepted(2, []byte(`{"ok":true,"seq":1799000000000002}`))
+	expect(1, 5)
+
+	reach(0, 3)
+	expect(0, 5)
+}
+
+// A server whose responses have no seq cannot skip: what it doesn't deliver is lost.
+func TestNotificationsAreNeverSkipped(t *testing.T) {
+	b := newAudience(1, 1).groups[0]
+	b.accepted(b.begin(loop.Now()), []byte(`{"ok":true,"id":1}`))
+	b.accepted(b.begin(loop.Now()), []byte("queued messages: 2"))
+	b.delivered(wire.Stamp{Number: 1})
+
+	if b.admits(1) || b.open() != 1 || b.skipped.Load() != 0 {
+		t.Errorf("%d open, %d skipped", b.open(), b.skipped.Load())
 	}
 }
 

@@ -15,11 +15,12 @@ type snapshot struct {
 	set                            *clients.Set
 	patience                       time.Duration
 	received, duplicates, disorder int64
-	settle                         func() // waits for what the messages cause; nil: nothing
+	settle                         func()       // waits for what the messages cause; nil: nothing
+	skipped                        func() int64 // waits for the messages, and counts those that a newer one replaced; nil: none
 }
 
 func (st *Env) snapshot(c *clients.Set) snapshot {
-	return snapshot{c, st.patience, c.Received(), c.Duplicates(), c.Disorder(), nil}
+	return snapshot{c, st.patience, c.Received(), c.Duplicates(), c.Disorder(), nil, nil}
 }
 
 // got returns the messages received since, without duplicates.

@@ -87,8 +87,8 @@ func (st *Env) oneSocketEach(ctx context.Context, o SuiteOptions, done func(stri
 
 // manySocketsOfOne broadcasts to the sockets of one user.
 func (st *Env) manySocketsOfOne(ctx context.Context, o SuiteOptions, done func(string, *measure.Run)) error {
-	b := newBroadcasts(o.Connections)
-	c, err := st.open(ctx, clients.Options{Delivered: b.delivered}, make([]int, o.Connections))
+	a := newAudience(o.Connections, 1)
+	c, err := st.open(ctx, clients.Options{Delivered: a.delivered}, make([]int, o.Connections))
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (st *Env) manySocketsOfOne(ctx context.Context, o SuiteOptions, done func(s
 	}{{PartFanout1, 1}, {PartFanout4, 4}} {
 		run := &measure.Run{}
 		o.InFlight = part.inFlight
-		if err := st.fanout(ctx, run, c, b, st.Server.Notify(st.Server.Addr, wire.Message(o.Message)), o.Options); err != nil {
+		if err := st.fanout(ctx, run, c, a, st.Server.Notify(st.Server.Addr, wire.Message(o.Message)), o.Options); err != nil {
 			return err
 		}
 		done(part.name, run)

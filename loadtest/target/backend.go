@@ -63,6 +63,16 @@ func (s *Server) AddMembers(topic string, users []int) []byte {
 	return s.post("/topics/"+topic+"/members", `{"add":`+idList(users)+`}`)
 }
 
+// Update returns a template of a request to a gateway that updates the live resource "page:<user>".
+func (s *Server) Update(message []byte) []byte {
+	return s.post("/live", `{"about":"page:`+wire.AnyUser+`","message":`+string(message)+`}`)
+}
+
+// Allow returns a request to a gateway that lets up to 1,000 users watch one of those resources.
+func (s *Server) Allow(resource int, users []int) []byte {
+	return s.post("/live/access", `{"about":"page:`+wire.UserID(resource)+`","allow":`+idList(users)+`}`)
+}
+
 // Recall returns a request to a gateway that recalls an event for all users. The names must be safe in a URL.
 func (s *Server) Recall(about, ref string) []byte {
 	get := wire.Get(s.Addr, "/notifications?about="+about+"&ref="+ref, s.Dialect.(*herald).authorization())
@@ -126,6 +136,17 @@ func (s *Server) Acknowledged(ctx context.Context, user int, id int64) bool {
 
 // Goroutines reads the gateway's metrics; 0 if its admin listener is unknown.
 func (s *Server) Goroutines(ctx context.Context) int64 { return s.metric(ctx, "go_goroutines ") }
+
+// HeapInUse returns the bytes of a gateway's heap objects, without garbage; 0 if unknown.
+func (s *Server) HeapInUse(ctx context.Context) (n int64) {
+	var profile []byte
+	for range 2 { // a sync.Pool keeps its objects for one more collection
+		profile, _ = s.get(ctx, s.Admin+"/debug/pprof/heap?gc=1&debug=1", "Bearer "+s.Dialect.(*herald).key)
+	}
+	_, text, _ := bytes.Cut(profile, []byte("\n# HeapAlloc = "))
+	_, _ = fmt.Sscan(string(text), &n)
+	return n
+}
 
 // Metric returns the sum of the series that begin with prefix, over all gateways that share the load.
 func (s *Server) Metric(ctx context.Context, prefix string) int64 {
