@@ -62,7 +62,7 @@ func (m *model) judgeUpdate(p *page, f frame) string {
 	}
 
 	if f.Message == nil {
-		if f.Seq != f.had {
+		if f.Seq != f.had && !f.named {
 			return fmt.Sprintf("the message is missing, but the page had seq %d", f.had)
 		}
 

@@ -26,8 +26,10 @@ import (
 )
 
 var (
-	seeds   = flag.Int("live.seeds", len(setups), "play the seeds from 1 to this one")
-	timeout = flag.Duration("live.timeout", 2*time.Minute, "how long pages may take to reach the right state")
+	seeds = flag.Int("live.seeds", len(setups), "play the seeds from 1 to this one")
+
+	// A node reads a silent resource again after 30 seconds, so a longer timeout would hide every lost update.
+	timeout = flag.Duration("live.timeout", 20*time.Second, "how long pages may take to reach the right state")
 )
 
 func TestMain(m *testing.M) { gatewaytest.Main(m) }

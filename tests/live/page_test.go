@@ -32,6 +32,7 @@ type frame struct {
 	at           time.Time
 	watchedSince time.Time // when this connection first asked for the resource
 	had          int64     // the page's seq
+	named        bool      // a watch on this connection had the frame's seq
 	hadViewers   []string
 	unwanted     bool // the page has not watched the resource since the last round
 	tooOften     bool
@@ -94,6 +95,7 @@ type connection struct {
 	wake    chan struct{}
 
 	watchedSince map[resource]time.Time
+	named        map[int64]bool
 	viewerFrames map[resource]int // less one for each watch, which may be answered at once
 }
 
@@ -120,7 +122,7 @@ func (p *page) watch(r resource) {
 
 func (p *page) sendWatch(r resource) {
 	if p.connection.greeted {
-		p.connection.asks(r)
+		p.connection.asks(r, p.watches[r].seq)
 		p.connection.send(watchRequest{resource: r, Type: "watch", Seq: p.watches[r].seq})
 	}
 }
@@ -171,7 +173,7 @@ func (p *page) watchList() map[string][]watchRequest {
 
 	for _, r := range p.active() {
 		w := p.watches[r]
-		p.connection.asks(r)
+		p.connection.asks(r, w.seq)
 
 		// Event streams may say "answered" too, so half of them do.
 		w.answered = w.answered && (p.transport == "poll" || p.number%2 == 0)
@@ -187,11 +189,12 @@ func (p *page) watchList() map[string][]watchRequest {
 	return map[string][]watchRequest{"watch": list}
 }
 
-func (c *connection) asks(r resource) {
+func (c *connection) asks(r resource, seq int64) {
 	if c.watchedSince[r].IsZero() {
 		c.watchedSince[r] = time.Now()
 	}
 
+	c.named[seq] = true
 	c.viewerFrames[r]--
 }
 
@@ -254,14 +257,11 @@ func (p *page) takeLive(f frame) {
 
 	w := p.watches[f.resource]
 	if w == nil || w.denied {
-		w = &watch{}
-
-		if f.Message == nil {
-			w.seq = f.Seq // the frame was on its way, and the page no longer knows which seq it had named
-		}
+		w = &watch{} // the frame was already on its way, or else it is unwanted
 	}
 
 	f.had = w.seq
+	f.named = c.named[f.Seq]
 	f.hadViewers = w.viewers
 
 	switch {

@@ -276,7 +276,7 @@ func (s *scenario) denyWhileGranting(kind denialKind, user string, r, raced reso
 		viewers = s.accessOf(user, raced).viewers
 	})
 
-	// A page that waits for a denial would get an answer if the grant came first, which the model does not allow for.
+	// The model does not record this grant, so it must not give a watching page access for a moment.
 	var granting sync.WaitGroup
 	if allowed || raced != r {
 		granting.Go(func() {

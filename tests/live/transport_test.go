@@ -49,7 +49,10 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	c := &connection{cancel: cancel, wake: make(chan struct{}, 1), watchedSince: map[resource]time.Time{}, viewerFrames: map[resource]int{}}
+	c := &connection{
+		cancel: cancel, wake: make(chan struct{}, 1),
+		watchedSince: map[resource]time.Time{}, named: map[int64]bool{}, viewerFrames: map[resource]int{},
+	}
 
 	var gateway *gatewaytest.Gateway
 	var address string
