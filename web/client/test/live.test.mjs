@@ -397,3 +397,54 @@ live('every tab gets the missed event', async ({gateway, pass, connect}) => {
   await pass(500);
   assert.equal(missed.mock.callCount(), 2);
 });
+
+onEachTransport('a random mix of tabs, outages and lost updates never hides a gap', async ({browser, gateway, resources, pass, connect}) => {
+  const {random} = browser;
+  const newest = {a: 0, b: 0, c: 0};
+  const faults = [];
+  let tabs = [await connect()];
+  let watchers = [];
+
+  const update = (about, lost) => resources.update(about, ++newest[about], {lost});
+  const begin = (tab, about) => {
+    const watcher = {tab, about};
+    watcher.stop = tab.client.live(about, ({message, missed}) => {
+      if (!missed && message !== watcher.last + 1) faults.push(`${message} after ${watcher.last}`);
+      watcher.last = message;
+    }, {renew: () => resources.allow(about), denied: () => faults.push('denied')});
+    watchers.push(watcher);
+  };
+  const close = (tab) => {
+    tab.close(random() < 0.5);
+    tabs = tabs.filter((other) => other !== tab);
+    watchers = watchers.filter((watcher) => watcher.tab !== tab);
+  };
+
+  const steps = [
+    (tab, about) => begin(tab, about),
+    () => watchers.splice(random.below(watchers.length + 2), 1)[0]?.stop(),
+    (tab) => tab.show(random() < 0.6),
+    (tab) => (tab.frozen ? tab.thaw() : random() < 0.5 && tab.freeze(random() < 0.5)),
+    (tab) => (tabs.length > 3 ? close(tab) : tabs.push(open(browser, {visible: random() < 0.5}))),
+    () => random() < 0.3 && gateway.close(),
+    (_, about) => [true, false].forEach((lost) => update(about, lost)),
+    (_, about) => update(about),
+  ];
+
+  for (let round = 0; round < 15; round++) {
+    for (let i = 0; i < 40; i++) {
+      random.one(steps)(random.one(tabs), random.one(Object.keys(newest)));
+      await pass(5 + random.below(random() < 0.1 ? 12_000 : 300));
+    }
+
+    for (const tab of tabs) {
+      tab.thaw();
+      tab.show(true);
+    }
+    await pass(45_000);
+
+    assert.deepEqual(faults, []);
+    assert.deepEqual(watchers.map(({last = 0}) => last), watchers.map(({about}) => newest[about]), `round ${round}`);
+    for (const about in newest) assert.equal(resources.watching(about), Number(watchers.some((watcher) => watcher.about === about)));
+  }
+});
