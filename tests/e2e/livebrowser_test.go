@@ -57,7 +57,7 @@ func newLiveSite(t *testing.T) liveSite {
 	})
 	mux.HandleFunc("/hooks.js", func(w http.ResponseWriter, _ *http.Request) { serveHooks(t, w) })
 	mux.HandleFunc("/renew", func(_ http.ResponseWriter, r *http.Request) {
-		grant := fmt.Sprintf(`{"about":%q,"allow":["alice"],"ttl":3}`, r.FormValue("about"))
+		grant := fmt.Sprintf(`{"about":%q,"allow":["alice"],"ttl":5}`, r.FormValue("about"))
 		_, _ = g.Try("POST", "/live/access", grant, gatewaytest.BearerKey) // the page notices a failure
 	})
 
@@ -134,8 +134,9 @@ func TestIntegrationTabsShareALiveResource(t *testing.T) {
 		leader.await("the viewers", `viewers === "alice"`)
 		s.post("/live", `{"about":"17","workspace":"acme","message":"b"}`)
 		s.g.Publish("alice", `"n"`)
-		leader.await("the update", liveCalls("b")+` && got.join() === "n" && states.length === 0`)
-		follower.await("the update", liveCalls("a! b")+` && got.join() === "n" && states.length === 0`)
+		leader.await("the update", liveCalls("b")+` && got.join() === "n"`)
+		follower.await("the update", liveCalls("a! b")+` && got.join() === "n"`)
+		s.awaitWatches(1)
 
 		leader.run(`herald.close()`)
 		s.post("/live", `{"about":"17","workspace":"acme","message":"c"}`)

@@ -96,7 +96,7 @@ func TestIntegrationPackageInAViteProject(t *testing.T) {
 	run(t, project, "node", tsc, "-p", ".")
 	run(t, project, "node", vite, "build", "--target", "es2022")
 	scripts, err := filepath.Glob(filepath.Join(project, "dist/assets/*.js"))
-	if err != nil || len(scripts) != 1 {
+	if err != nil || len(scripts) != 2 || !strings.HasPrefix(filepath.Base(scripts[1]), "live-") { // that one is loaded on demand
 		t.Fatalf("vite built %q, %v", scripts, err)
 	}
 	if whole := size(t, scripts[0]); whole < 10<<10 || whole > 72<<10 {

@@ -236,6 +236,11 @@ export function useViewing(herald, about, {workspace} = {}) {
  * @typedef {{message?: Value, seq?: number, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
  */
 
+/**
+ * @template [Value=any]
+ * @typedef {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} UseLiveOptions
+ */
+
 const notWatched = /** @type {LiveState} */ ({denied: false});
 
 /**
@@ -255,9 +260,9 @@ const notWatched = /** @type {LiveState} */ ({denied: false});
  * @param {Herald|undefined} herald The client from `useHerald`.
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
- * @param {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} [options]
- *   `workspace`, `since` and `renew` are the same as in `LiveOptions`. `onUpdate` is called with each `LiveUpdate`. The
- *   hook always calls the newest functions, and reads `since` only when it begins to watch a resource.
+ * @param {UseLiveOptions<Value>} [options] `workspace`, `since` and `renew` are the same as in `LiveOptions`. The
+ *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
+ *   only when it begins to watch a resource.
  * @returns {LiveState<Value>}
  */
 export function useLive(herald, about, options = {}) {

@@ -195,8 +195,8 @@ export class Watcher {
 
     await new Promise((/** @type {(value?: unknown) => void} */ resolve) => {
       const timer = env.setTimeout(resolve, RENEW_TIME);
-      const done = () => resolve(env.clearTimeout(timer));
-      Promise.resolve().then(() => renew?.()).then(done, done);
+      const settled = () => resolve(env.clearTimeout(timer));
+      Promise.resolve().then(() => renew?.()).then(settled, settled);
     });
     if (plans !== this.#plans) return;
 

@@ -9,7 +9,7 @@
 //
 //     tab → leader   {from, wishes}   all that the tab watches; sent on each change, and every second
 //     leader → tab   {served}         it has got the wishes of the tab with this ID
-//     leader → all   {resend}         it has a new connection, and needs all wishes
+//     leader → all   {connected}      it has a new connection, and needs all wishes
 //     leader → all   {report}         a frame, or another result of watching
 
 import {Watcher} from './live-watcher.js';
@@ -173,7 +173,7 @@ export class Live {
 
     if (connected && leads && !this.#serving) {
       this.#serving = true;
-      this.#channel?.postMessage({'resend': true});
+      this.#channel?.postMessage({connected: true});
     }
 
     for (const [id, {until}] of this.#leases) {
@@ -195,13 +195,13 @@ export class Live {
   }
 
   /** @param {any} message */
-  #receive({from, wishes, served, 'resend': resend, report}) {
+  #receive({from, wishes, served, connected, report}) {
     const {tabGroup: group, leads} = this.#tab;
 
     if (report && group && !group.hasConnection) this.#deliver(report);
     if (served === this.#id) this.#unserved = 0;
 
-    if (resend) {
+    if (connected) {
       this.#posted = '[]';
       this.sync();
     }

@@ -168,6 +168,9 @@ export type LiveState<Value = any> = {
     denied: boolean;
     error?: Error;
 };
+export type UseLiveOptions<Value = any> = Pick<import('herald-client').LiveOptions, 'workspace' | 'since' | 'renew'> & {
+    onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void;
+};
 /**
  * Watches a live resource for as long as the component is mounted. It works like the client's `live()` method.
  *
@@ -185,14 +188,12 @@ export type LiveState<Value = any> = {
  * @param {Herald|undefined} herald The client from `useHerald`.
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
- * @param {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} [options]
- *   `workspace`, `since` and `renew` are the same as in `LiveOptions`. `onUpdate` is called with each `LiveUpdate`. The
- *   hook always calls the newest functions, and reads `since` only when it begins to watch a resource.
+ * @param {UseLiveOptions<Value>} [options] `workspace`, `since` and `renew` are the same as in `LiveOptions`. The
+ *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
+ *   only when it begins to watch a resource.
  * @returns {LiveState<Value>}
  */
-export declare function useLive<Value = any>(herald: Herald | undefined, about: string | number | null | undefined, options?: Pick<import('herald-client').LiveOptions, 'workspace' | 'since' | 'renew'> & {
-    onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void;
-}): LiveState<Value>;
+export declare function useLive<Value = any>(herald: Herald | undefined, about: string | number | null | undefined, options?: UseLiveOptions<Value>): LiveState<Value>;
 /**
  * Tells you whether the user has muted a resource, and lets you change that.
  *
