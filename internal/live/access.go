@@ -58,6 +58,7 @@ func (s *Store) ChangeAccess(ctx context.Context, client string, a notify.LiveAc
 
 func (s *Store) allow(ctx context.Context, tag string, a notify.LiveAccess) (seq int64, refused []string, _ error) {
 	room, reserve := s.room(ctx)
+	room -= int64(len(a.Allow) * indexBytes(tag))
 
 	// Check first when memory is short, or rejected requests would still fill the users' indexes.
 	if room < 2*reserve {
@@ -67,9 +68,13 @@ func (s *Store) allow(ctx context.Context, tag string, a notify.LiveAccess) (seq
 		}
 	}
 
-	deadline := s.deadline() // from before the index is written, because a denial that finds it there refuses only so long
+	// A denial that finds the resource in the index refuses the grant only for a while.
+	deadline := s.deadline(refusalTime * 9 / 10)
 
 	waits, written, err := s.askUsers(ctx, a.Allow, "index", redisx.Escape(a.Workspace), tag, a.TTL.Milliseconds())
+	if err == nil && redisx.Clustered(s.rdb) { // a failover must not leave a grant that no index lists
+		err = s.awaitReplicas(ctx, written)
+	}
 	if err != nil {
 		return 0, nil, err
 	}
@@ -95,7 +100,16 @@ func (s *Store) allow(ctx context.Context, tag string, a notify.LiveAccess) (seq
 	}
 	slices.Sort(refused)
 
-	return reply[1], refused, s.awaitReplicas(ctx, append(written, call.Keys[0]))
+	return reply[1], refused, s.awaitReplicas(ctx, call.Keys[:1])
+}
+
+// indexBytes returns about the most that a grant adds to its user's index. user.lua has the exact rule.
+func indexBytes(tag string) int {
+	if len(tag) > 64 {
+		return len(tag) + 1200
+	}
+
+	return len(tag) + 250
 }
 
 func (s *Store) grant(ctx context.Context, call redisx.Call) ([]int64, error) {
@@ -127,12 +141,13 @@ func (s *Store) askUsers(ctx context.Context, userIDs []string, args ...any) (wa
 	}
 
 	for _, cmd := range s.runEach(ctx, userScript, calls) {
-		ms, err := cmd.Int64()
+		reply, err := cmd.Int64Slice()
 		if err != nil {
 			return nil, nil, redisx.Unavailable("look up a user's live grants", err)
 		}
 
-		waits = append(waits, time.Duration(ms)*time.Millisecond)
+		waits = append(waits, time.Duration(reply[0])*time.Millisecond)
+		s.ledger.replace(reply[1:])
 	}
 
 	return waits, keys, nil
@@ -155,8 +170,11 @@ func (s *Store) deny(ctx context.Context, tags, userIDs []string) (seq int64, fa
 		bytes += len(userID) * len(tags)
 	}
 
-	// A denial goes on if there is no room for it. At worst, a node loses its subscription and reads its grants again.
-	release, err := s.o.Bus.Reserve(ctx, bytes)
+	// A denial waits only briefly for room. At worst, a node loses its subscription and reads its grants again.
+	waiting, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+
+	release, err := s.o.Bus.Reserve(waiting, bytes)
 	if err == nil {
 		defer release()
 	}

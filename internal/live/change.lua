@@ -1,16 +1,10 @@
 -- What the scripts that change a resource's grants share.
 --#include resource.lua
 
--- The memory of one grant, with its entry in the user's index and its share of the viewers.
-local GRANT_BYTES = 300 + #grantsKey
+local GRANT_BYTES = 200 -- with its share of the viewers
 
--- Returns the second in which the grants expire, and their size in the ledger.
 local function footprint()
-  local left = redis.call('PTTL', grantsKey)
-  if left < 0 then
-    return 0, 0
-  end
-  return math.floor((now + left + 500) / 1000), redis.call('ZCARD', grantsKey) * GRANT_BYTES
+  return footprintOf(grantsKey, 2 * #grantsKey, GRANT_BYTES)
 end
 
 local oldExpiry, oldSize = footprint()
@@ -30,7 +24,7 @@ end
 -- Keeps the grants for at least `life` ms, and returns the reply: the outcome, the update's seq, and the footprints
 -- before and after the script.
 local function finish(life, keepUntil)
-  redis.call('PEXPIRE', grantsKey, int(math.max(keepUntil, expirySecond(life)) * 1000 - now))
+  keep(grantsKey, life, keepUntil)
   local expiry, size = footprint()
   return {0, tonumber(redis.call('HGET', updateKey, 'seq') or 0), oldExpiry, oldSize, expiry, size}
 end

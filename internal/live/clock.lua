@@ -1,4 +1,4 @@
--- Redis's time, and the rounding of expiry times that the ledger needs.
+-- Redis's time, and the expiry times and sizes that the ledger needs.
 
 local clock = redis.call('TIME')
 local micros = clock[1] * 1000000 + clock[2]
@@ -19,9 +19,23 @@ local function expirySecond(life)
   return math.ceil((now + life) / 1000 / step) * step
 end
 
+-- Returns the second in which a key expires, and its size in the ledger: `base` bytes, and `each` for a member.
+local function footprintOf(key, base, each)
+  local left = redis.call('PTTL', key)
+  if left < 0 then
+    return 0, 0
+  end
+  return math.floor((now + left + 500) / 1000), base + redis.call('ZCARD', key) * each
+end
+
+-- Makes a key last for at least `life` ms, and at least until the second `keepUntil`.
+local function keep(key, life, keepUntil)
+  redis.call('PEXPIRE', key, int(math.max(keepUntil, expirySecond(life)) * 1000 - now))
+end
+
 -- Returns an error reply if the deadline, in Unix ms, has passed. 0 means that there is none.
 local function late(deadline)
   if deadline ~= '0' and now > tonumber(deadline) then
-    return redis.error_reply('LATE the caller has given up')
+    return redis.error_reply('LATE the deadline has passed')
   end
 end

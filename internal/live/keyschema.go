@@ -1,8 +1,12 @@
 package live
 
 import (
+	"context"
+	"slices"
+
 	"herald/internal/notify"
 	"herald/internal/redis/keyschema"
+	"herald/internal/redis/redisx"
 )
 
 var (
@@ -31,8 +35,31 @@ var (
 		Doc: "an estimate of the memory that live data takes, by the second in which it expires",
 	})
 	indexFamily = keyschema.Declare(keyschema.Family{
-		Name: "user:{id}:live", Type: keyschema.ZSet, Ends: keyschema.AfterTime, Life: notify.MaxGrantTTL + refusalTime,
+		Name: "user:{id}:live", Type: keyschema.ZSet, Ends: keyschema.AfterTime, Life: notify.MaxGrantTTL * 9 / 8,
 		Doc:   "the [live resources](live.md) that the user may have a grant for, by when it ends",
 		Shows: keyschema.Nothing("it lists live grants, which last a day at most"),
 	})
 )
+
+// RemoveAll deletes all live data from a server that no gateway is using, whatever its key prefix. A restore calls it,
+// because a backup may hold grants that have been denied since.
+func RemoveAll(ctx context.Context, server redisx.Commands) error {
+	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, ledgerFamily, indexFamily}
+
+	for cursor := uint64(0); ; {
+		keys, next, err := redisx.Scan(ctx, server, cursor, "*live*", 1000)
+		keys = slices.DeleteFunc(keys, func(key string) bool {
+			family, _ := keyschema.Find(key)
+			return !slices.Contains(families, family)
+		})
+
+		if len(keys) > 0 {
+			err = server.Del(ctx, keys...).Err()
+		}
+		if err != nil || next == 0 {
+			return err
+		}
+
+		cursor = next
+	}
+}

@@ -100,7 +100,7 @@ func (s *Store) call(tag string, userIDs []string, args ...any) redisx.Call {
 	}
 }
 
-// run runs a script once. A caller waits for the reply longer than the script may write; see deadline.
+// run runs a script once.
 func (s *Store) run(ctx context.Context, script *redisx.Script, call redisx.Call) *redis.Cmd {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
 	defer cancel()
@@ -116,11 +116,10 @@ func (s *Store) runEach(ctx context.Context, script *redisx.Script, calls []redi
 	return redisx.RunEach(ctx, s.rdb, script.Script, calls)
 }
 
-// deadline returns the time, in Unix ms by Redis's clock, after which a script that is sent now must not write. An update
-// or a grant whose caller has given up could otherwise replace a newer update, or undo a denial. It is 0 while Redis's time
-// is unknown.
-func (s *Store) deadline() int64 {
-	ms, known := s.o.Bus.Clock().At(time.Now().Add(s.o.Timeout + redisx.AnswerTime))
+// deadline returns the time, in Unix ms by Redis's clock, after which a script must not write. A delayed update or grant
+// could otherwise replace a newer update, or undo a denial. It is 0 while Redis's time is unknown.
+func (s *Store) deadline(within time.Duration) int64 {
+	ms, known := s.o.Bus.Clock().At(time.Now().Add(within))
 	if !known {
 		return 0
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"herald/internal/live"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
@@ -301,6 +302,60 @@ func TestLiveDataKeepsToATenthOfTheMemory(t *testing.T) {
 		if rdb.PTTL(t.Context(), key).Val() == -1 {
 			t.Errorf("%s never expires", key)
 		}
+	}
+}
+
+func TestGrantsKeepToATenthOfTheMemory(t *testing.T) {
+	t.Parallel()
+
+	const maxMemory = 30 << 20
+
+	for _, workspace := range []string{"acme", strings.Repeat("w", 80)} {
+		server := redistest.StartAlone(t, "--maxmemory", fmt.Sprint(maxMemory))
+		rdb := server.Client()
+		g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_LIVE_LIMIT=off")
+
+		// Deleting a resource leaves its entries in the users' indexes.
+		status := http.StatusOK
+		for round := 0; round < 60 && status == http.StatusOK; round++ {
+			var users []string
+			for i := range 500 {
+				users = append(users, fmt.Sprintf(`"user-%d-%d"`, round, i))
+			}
+
+			status = g.Backend("POST", "/live/access", fmt.Sprintf(`{"about":%d,"workspace":%q,"allow":[%s]}`, round, workspace, strings.Join(users, ","))).Status
+			call(t, g, "DELETE", fmt.Sprintf("/live?about=%d&workspace=%s", round, workspace), "")
+		}
+
+		used, err := rdb.Eval(t.Context(), `local sum = 0
+			for _, key in ipairs(redis.call('KEYS', '*live*')) do sum = sum + redis.call('MEMORY', 'USAGE', key) end
+			return sum`, nil).Int64()
+		if err != nil || status != http.StatusTooManyRequests || used > maxMemory/10 {
+			t.Errorf("%s: status %d with %d bytes: %v", workspace, status, used, err)
+		}
+	}
+}
+
+func TestRemoveAllEndsGrantsAndKeepsOtherData(t *testing.T) {
+	t.Parallel()
+
+	server := redistest.StartAlone(t)
+	g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_KEY_PREFIX=app:")
+
+	call(t, g, "POST", "/live/access", `{"about":"a","allow":["olive"]}`)
+	call(t, g, "POST", "/live", `{"about":"a","message":1}`)
+	call(t, g, "POST", "/notify", `{"userId":"olive","message":"kept"}`)
+
+	err := live.RemoveAll(t.Context(), server.Client())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if !open(t, g, "olive").watch("a").Denied || call(t, g, "GET", "/live?about=a", "").Seq != 0 {
+		t.Error("live data is left")
+	}
+	if inbox := g.Backend("GET", "/users/olive/inbox", "").Body; !strings.Contains(inbox, "kept") {
+		t.Errorf("the inbox: %s", inbox)
 	}
 }
 

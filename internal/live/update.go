@@ -135,7 +135,8 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 
 	room, reserve := s.room(ctx)
 	call := redisx.Call{Keys: make([]string, 0, 2*len(batch)), Args: make([]any, 0, 3+6*len(batch))}
-	call.Args = append(call.Args, s.deadline(), room, reserve)
+	deadline := s.deadline(s.o.Timeout + redisx.AnswerTime/2) // before run gives up
+	call.Args = append(call.Args, deadline, room, reserve)
 
 	for _, u := range batch {
 		tag := Tag(u.Thing)

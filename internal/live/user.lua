@@ -4,9 +4,8 @@
 --
 -- KEYS  the user's index, and the user's refusals
 -- ARGV  1 'refuse', 'check' or 'index'; 2 the escaped workspace, or '*' for all; for 'index': 3 the resource, 4 ttl in ms
--- Reply how many more ms the user is refused in the workspace, or 0
+-- Reply how many more ms the user is refused in the workspace, or 0; then the index's footprints before and after
 --#include clock.lua
---#include redisx/lifetime.lua
 --#settings REFUSAL_MS
 
 local indexKey, refusedKey = KEYS[1], KEYS[2]
@@ -15,17 +14,26 @@ if ARGV[1] == 'refuse' then
   redis.call('ZREMRANGEBYSCORE', refusedKey, '-inf', int(now)) -- a deletion comes first, for a full Redis
   redis.call('ZADD', refusedKey, int(now + REFUSAL_MS), ARGV[2])
   redis.call('PEXPIRE', refusedKey, REFUSAL_MS)
-  return REFUSAL_MS
 end
 
 local ends = redis.call('ZMSCORE', refusedKey, '*', ARGV[2])
 local left = math.max(tonumber(ends[1] or 0), tonumber(ends[2] or 0), now) - now
 
-if left == 0 and ARGV[1] == 'index' then
-  local life = ARGV[4] + REFUSAL_MS -- the grant itself is made a little later
-  redis.call('ZADD', indexKey, 'GT', int(now + life), ARGV[3])
-  redis.call('ZREMRANGEBYSCORE', indexKey, '-inf', int(now))
-  redis.call('PEXPIRE', indexKey, longerLife(indexKey, int(life)))
+if left > 0 or ARGV[1] ~= 'index' then
+  return {left, 0, 0, 0, 0}
 end
 
-return left
+-- The last entry stands for all. With an entry of over 64 bytes, Redis no longer stores a small set compactly.
+local function footprint()
+  local length = #(redis.call('ZRANGE', indexKey, -1, -1)[1] or '')
+  return footprintOf(indexKey, #indexKey + (length > 64 and 1000 or 100), length + 110)
+end
+
+local life = ARGV[4] + REFUSAL_MS -- the grant itself is made a little later
+local oldExpiry, oldSize = footprint()
+
+redis.call('ZADD', indexKey, 'GT', int(now + life), ARGV[3])
+redis.call('ZREMRANGEBYSCORE', indexKey, '-inf', int(now))
+keep(indexKey, life, oldExpiry)
+
+return {0, oldExpiry, oldSize, footprint()}

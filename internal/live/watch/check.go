@@ -12,9 +12,9 @@ const (
 	maxReads      = 128 // in flight at once
 	retryInterval = time.Second
 
-	// checkInterval is how long a resource may be silent before its watches are checked. A Redis Cluster can lose a
+	// checkSeconds is how long a resource may be silent before its watches are checked. A Redis Cluster can lose a
 	// message between two of its servers without telling any subscriber.
-	checkInterval = 30 * time.Second
+	checkSeconds = 30
 )
 
 // suspend stops sending to a watch until Redis has been asked about it. A read that is already in flight does not count.
@@ -32,25 +32,43 @@ func (d *Dispatcher) enqueue(w *watch) {
 	r := w.resource
 	waiting, known := d.pending[r]
 	if !known {
-		d.unread = append(d.unread, r)
+		d.planRead(r)
 	}
 
 	w.queued = true
 	d.pending[r] = append(waiting, w)
 }
 
+func (d *Dispatcher) planRead(r *resource) {
+	if r.failing {
+		d.retries = append(d.retries, r)
+	} else {
+		d.unread = append(d.unread, r)
+	}
+}
+
+// startReads starts as many reads as may be in flight. Retries get only half of them, so that one shard of a Redis Cluster
+// that hangs does not hold up the others.
 func (d *Dispatcher) startReads() {
 	for d.reading < maxReads && len(d.unread) > 0 {
-		r := d.unread[0]
-		d.unread[0] = nil
-		d.unread = d.unread[1:]
+		d.startRead(pop(&d.unread))
+	}
 
-		d.startRead(r)
+	for d.reading < maxReads/2 && len(d.retries) > 0 {
+		d.startRead(pop(&d.retries))
 	}
 
 	if len(d.pending) == 0 && d.unread != nil { // free the memory of a burst
 		d.pending, d.unread = map[*resource][]*watch{}, nil
 	}
+}
+
+func pop(queue *[]*resource) *resource {
+	first := (*queue)[0]
+	(*queue)[0] = nil
+	*queue = (*queue)[1:]
+
+	return first
 }
 
 func (d *Dispatcher) startRead(r *resource) {
@@ -112,12 +130,14 @@ func (d *Dispatcher) endRead(r *resource) {
 	if len(d.pending[r]) == 0 {
 		delete(d.pending, r)
 	} else {
-		d.unread = append(d.unread, r)
+		d.planRead(r)
 	}
 }
 
 // apply gives the watches of a read its result.
 func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, err error) {
+	r.failing = err != nil
+
 	if snapshot.Viewers != nil {
 		d.learnViewers(r, snapshot)
 	}
@@ -126,6 +146,8 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 
 	for i, w := range batch {
 		switch {
+		case w.state == allowed && err == nil && w.epoch != snapshot.Epoch: // it could be sent no viewers
+			d.suspend(w)
 		case w.state != checking:
 			continue
 		case err != nil:
@@ -147,6 +169,10 @@ func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {
 	w.expires = d.now + grant.Left
 	w.viewer = grant.Viewer
 	w.resource.wakeBy(w.expires)
+
+	if w.viewer {
+		d.viewersOf(w.resource) // so that the lease is renewed, even if this read could not write it
+	}
 
 	arrived := w.held // during the read
 	w.held = nil
@@ -174,6 +200,10 @@ func (d *Dispatcher) deny(w *watch, retryIn time.Duration) {
 		frame = fmt.Appendf(frame, `,"retryIn":%d`, retryIn.Milliseconds())
 	}
 
+	if !w.answer { // a poll that claims to have been answered has paid almost nothing
+		d.admit(w.client.sock.UserID)
+	}
+
 	w.client.sock.Send("live", append(frame, '}'))
 	d.remove(w)
 }
@@ -185,6 +215,8 @@ func (c *client) signalIfSettled() {
 	}
 }
 
+func (d *Dispatcher) second() int32 { return int32(d.now / time.Second) }
+
 // wakeBy makes tick look at the resource at the given time, or earlier.
 func (r *resource) wakeBy(at time.Duration) { r.due = min(r.due, at) }
 
@@ -195,12 +227,12 @@ func (d *Dispatcher) tick() {
 			continue
 		}
 
-		silent := r.checkAt <= d.now
+		silent := r.checkAt <= d.second()
 		if silent {
-			r.checkAt = d.now + checkInterval
+			r.checkAt = d.second() + checkSeconds
 		}
 
-		r.due = r.checkAt
+		r.due = time.Duration(r.checkAt) * time.Second
 		renew := d.viewersAreDue(r)
 
 		for _, w := range r.watches {

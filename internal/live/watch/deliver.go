@@ -47,9 +47,9 @@ func (d *Dispatcher) deliver(r *resource, messages []*update) {
 			d.deliverUpdates(r, messages[:count])
 		case live.AccessChanged:
 			d.changeAccess(r, first.Message)
-			d.refreshViewers(r)
+			r.renewViewersBy(d.now)
 		case live.ViewerJoined:
-			d.refreshViewers(r)
+			r.renewViewersBy(d.now)
 		}
 
 		messages = messages[count:]
@@ -104,10 +104,10 @@ func (d *Dispatcher) deliverUpdates(r *resource, updates []*update) {
 	// A watch is ahead if its read has overtaken the subscription, which soon catches up. If it stays ahead, a failover
 	// has taken its update back.
 	if ahead {
-		r.checkAt = min(r.checkAt, d.now+time.Second)
-		r.wakeBy(r.checkAt)
+		r.checkAt = min(r.checkAt, d.second()+2)
+		r.wakeBy(d.now + 2*time.Second)
 	} else {
-		r.checkAt = d.now + checkInterval
+		r.checkAt = d.second() + checkSeconds
 	}
 }
 

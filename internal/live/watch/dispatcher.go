@@ -49,6 +49,7 @@ type Dispatcher struct {
 	cork       *hub.Cork
 	pending    map[*resource][]*watch // the watches that wait for a read; an entry stays while its resource is being read
 	unread     []*resource            // the resources of pending that are not being read, oldest first
+	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
 	background sync.WaitGroup
 

@@ -13,8 +13,15 @@ import (
 )
 
 const (
-	renewInterval   = 3 * time.Second         // of the viewers' leases, which last for eight
-	viewersInterval = 1050 * time.Millisecond // between two frames, so that they also arrive a second apart
+	renewInterval    = 3 * time.Second        // of the viewers' leases, which last for eight
+	minRenewInterval = 700 * time.Millisecond // while viewers come and go
+)
+
+// A watch records when it was last sent the viewers, in steps that wrap around. Frames are a little more than a second
+// apart, so that they also arrive a second apart.
+const (
+	viewersStep     = 50 * time.Millisecond
+	minViewersSteps = 22
 )
 
 // viewerList is what this node knows of a resource's viewers on all nodes.
@@ -28,15 +35,19 @@ type viewerList struct {
 	due       time.Duration // of the next renewal, which also reads the list
 }
 
-// learnViewers keeps the viewers of a snapshot, and plans the next renewal.
-func (d *Dispatcher) learnViewers(r *resource, snapshot live.Snapshot) {
+func (d *Dispatcher) viewersOf(r *resource) *viewerList {
 	if r.viewers == nil {
 		r.viewers = &viewerList{renewedAt: d.now, due: d.now + renewInterval}
+		r.wakeBy(r.viewers.due)
 	}
 
-	list := r.viewers
-	list.due = min(list.due, d.now+snapshot.Viewers.Stable) // to notice at once when somebody has left
-	r.wakeBy(list.due)
+	return r.viewers
+}
+
+// learnViewers keeps the viewers of a snapshot, and plans the next renewal.
+func (d *Dispatcher) learnViewers(r *resource, snapshot live.Snapshot) {
+	list := d.viewersOf(r)
+	r.renewViewersBy(d.now + snapshot.Viewers.Stable) // to notice soon when somebody has left
 
 	object, _ := json.Marshal(snapshot.Viewers) // strings and a number cannot fail
 	digest := crc32.ChecksumIEEE(object) | 1
@@ -52,10 +63,10 @@ func (d *Dispatcher) learnViewers(r *resource, snapshot live.Snapshot) {
 	r.wakeBy(d.now)
 }
 
-// refreshViewers has the viewers read again soon, because they may have changed.
-func (d *Dispatcher) refreshViewers(r *resource) {
+// renewViewersBy has the viewers read again at the given time, because they may have changed by then.
+func (r *resource) renewViewersBy(at time.Duration) {
 	if list := r.viewers; list != nil {
-		list.due = min(list.due, list.renewedAt+time.Second)
+		list.due = min(list.due, max(at, list.renewedAt+minRenewInterval))
 		r.wakeBy(list.due)
 	}
 }
@@ -88,9 +99,11 @@ func (d *Dispatcher) sendViewers(w *watch) {
 		return
 	}
 
+	step := uint16(d.now/viewersStep) + minViewersSteps // so that a new watch need not wait when the node starts
+
 	// A list of another epoch may be newer than a denial that is still on its way.
-	if d.now < w.viewersAt || list.epoch != w.epoch {
-		w.resource.wakeBy(w.viewersAt)
+	if step-w.viewersStep < minViewersSteps || list.epoch != w.epoch {
+		w.resource.wakeBy(d.now)
 		return
 	}
 
@@ -100,6 +113,6 @@ func (d *Dispatcher) sendViewers(w *watch) {
 	}
 
 	if d.offer(w.client, frames) {
-		w.viewersDigest, w.viewersAt = list.digest, d.now+viewersInterval
+		w.viewersDigest, w.viewersStep = list.digest, step
 	}
 }

@@ -16,8 +16,9 @@ type resource struct {
 	tag     string
 	watches []*watch
 	viewers *viewerList   // nil until a watch is a viewer's
-	checkAt time.Duration // when all watches are checked, in case a message was lost unnoticed
 	due     time.Duration // when tick must look at the watches
+	checkAt int32         // the second in which all watches are checked, in case a message was lost unnoticed
+	failing bool          // its last read has failed
 }
 
 // client is a connection that has watches.
@@ -38,10 +39,10 @@ type watch struct {
 	epoch   int64         // in which the grant is known to be valid
 	expires time.Duration // when the grant ends
 
-	viewersAt     time.Duration // when the page may next be sent the viewers
-	viewersDigest uint32        // of the viewers that the page has
+	index         int32  // in resource.watches
+	viewersDigest uint32 // of the viewers that the page has
+	viewersStep   uint16 // when it was sent them; see viewersStep
 
-	index  int32 // in resource.watches
 	state  state
 	queued bool // it is in Dispatcher.pending
 	unpaid bool // it has not been counted toward the user's request limit yet
@@ -160,7 +161,7 @@ func (d *Dispatcher) insert(sock *hub.Socket, tag string) *watch {
 
 	r := d.resources[tag]
 	if r == nil {
-		r = &resource{tag: tag, checkAt: d.now + checkInterval}
+		r = &resource{tag: tag, checkAt: d.second() + checkSeconds}
 		d.resources[tag] = r
 	}
 

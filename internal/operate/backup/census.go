@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/delivery/sendcontrol"
+	"herald/internal/live"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
@@ -175,8 +176,8 @@ func (c *Census) KeyspaceFor(prefix string) redisx.Keyspace {
 }
 
 // Adopt prepares a keyspace of a loaded backup for a gateway with --data: it moves the keys to database 0, records that
-// the backup's nodes have stopped, and pauses sending if asked to. It returns the backup's mark for Examine. No
-// gateway may be using the server.
+// the backup's nodes have stopped, removes its live data, and pauses sending if asked to. It returns the backup's mark for
+// Examine. No gateway may be using the server.
 func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace, pause bool) (mark string, _ error) {
 	client := connect(socket, 0)
 	defer func() { _ = client.Close() }()
@@ -189,6 +190,10 @@ func (c *Census) Adopt(ctx context.Context, socket string, keys redisx.Keyspace,
 
 	if err := membership.MarkAllStopped(ctx, client, redisx.Keyspace{Prefix: keys.Prefix}); err != nil {
 		return "", fmt.Errorf("mark the backup's nodes as stopped: %w", err)
+	}
+
+	if err := live.RemoveAll(ctx, client); err != nil {
+		return "", fmt.Errorf("remove the backup's live grants: %w", err)
 	}
 
 	// The gateway may have another key prefix than this command.
