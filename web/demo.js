@@ -60,9 +60,10 @@ let line = {};
 const usual = /^{"type":"(ping|pong|ack|seen)"/;
 
 function log(who, way, frame) {
-  const {type, id, upTo, message, kind, unread, code} = frame;
+  const {type, id, upTo, message, kind, unread, code, about, denied, users} = frame;
   const said = {
     hello: `${unread} unread`, notification: kind ?? message?.text ?? JSON.stringify(message), read: `up to #${upTo}`, gap: 'something is missing', bye: code,
+    watch: about, unwatch: about, live: denied ? `${about} denied` : about, viewers: users?.join(', '),
   }[type] ?? '';
   const key = `${who}${way}${type}`;
   if (line.key !== key || type !== 'notification') {
@@ -130,6 +131,7 @@ class User {
 
   connect(id, url, options = {}) {
     this.id = id;
+    closeBoard(); // it watches with the old client
     this.herald?.close();
     const herald = this.herald = new Herald(url, {...options, WebSocket: this.socketClass()});
     const inbox = el('herald-inbox', this.look);
@@ -287,11 +289,12 @@ function fail(err) {
 
 function play(name) {
   $('mail').close();
+  closeBoard();
   const list = present(name, scenes[name].about);
   const {id: userId, switcher: {current: here, other}} = users[0];
   const show = (title, ...shown) => list(showCode(title, curl(...shown)));
   const arrivals = (steps) => new Arrivals(steps, list, (id) => call('GET', `${users[0].path}steps/${id}`, undefined, {}, realFetch));
-  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage, arrivals}).catch(fail);
+  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage, openBoard: () => openBoard(list), arrivals}).catch(fail);
 }
 
 function openPage() {
@@ -302,6 +305,35 @@ function openPage() {
   $('page-body').replaceChildren(inbox);
   $('page').showModal();
   inbox.shadowRoot.querySelector('[part~="panel"]').focus();
+}
+
+let board;
+
+// The board's code, and with it the client's code for live resources, is loaded only here.
+async function openBoard(list) {
+  const shown = current;
+  const {Board} = await import('./board.js').catch(() => { throw new Error('The gateway can’t be reached.'); });
+  if (current !== shown) return; // another scene has begun
+
+  const post = (path, body, explanation) => (explanation
+    ? request(present('board', explanation), 'POST', path, body, `POST /${path}`)
+    : call('POST', users.find((user) => user.loggedIn)?.path + path, body, {}, realFetch));
+  const opened = board = new Board(users, post, fail);
+  $('live').show();
+  $('live-close').focus();
+  $('live').scrollIntoView({block: 'nearest'}); // on a phone, it is below the buttons
+
+  try {
+    await request(list, 'POST', 'live/access', opened.grant(...users.map(({id}) => id)), 'POST /live/access');
+  } finally {
+    opened.watch(); // without the grant, each page asks for its own
+  }
+}
+
+function closeBoard() {
+  board?.close();
+  board = undefined;
+  $('live').close();
 }
 
 function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
@@ -345,7 +377,7 @@ function keepPanelOpen(node) {
 function offerScenes(userId) {
   $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
   for (const name of Object.keys(scenes)) {
-    if (name !== 'digest' && name !== 'monday') keepPanelOpen($(name)); // those replace the app
+    if (!['digest', 'monday', 'board'].includes(name)) keepPanelOpen($(name)); // those replace the app
     $(name).addEventListener('click', () => busy($(name), () => play(name)));
   }
   let pointed = false; // opening the panel takes the focus, which a keyboard needs for the next option
@@ -357,6 +389,8 @@ function offerScenes(userId) {
   $('app').addEventListener('notificationaction', showAction);
   $('page-close').addEventListener('click', () => $('page').close());
   $('page').addEventListener('close', () => $('page-body').replaceChildren());
+  $('live-close').addEventListener('click', closeBoard);
+  $('live').addEventListener('keydown', ({key}) => key === 'Escape' && closeBoard());
   $('mail-close').addEventListener('click', () => $('mail').close());
   $('mail').addEventListener('keydown', closeOnEscape);
 }

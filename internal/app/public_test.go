@@ -173,7 +173,7 @@ func TestTheAutomaticDemoRejectsForwardedRequests(t *testing.T) {
 
 	// The demo's other routes let any user act as a backend.
 	mallory := "Authorization: Bearer " + gatewaytest.UserToken("mallory")
-	for _, request := range []string{"POST /notify", "POST /notify/batch", "GET /users/ana/notifications/1", "PATCH /users/ana/notifications/1"} {
+	for _, request := range []string{"POST /notify", "POST /notify/batch", "POST /live", "POST /live/access", "GET /users/ana/notifications/1", "PATCH /users/ana/notifications/1"} {
 		method, path, _ := strings.Cut(request, " ")
 		a := auto.Do(method, "/demo/as/mallory"+path, `{"userId":"ana","message":"hi"}`, mallory, "Via: 1.1 proxy")
 		if a.Status != 403 || !strings.Contains(a.Body, "the header Via") || !strings.Contains(a.Body, "HERALD_DEMO=on") {

@@ -95,6 +95,12 @@ func (s *Server) demo(others []route) []route {
 		if r.Pattern == "GET /preferences" {
 			r.handlers = append([]fiber.Handler{demoCatalogue}, r.handlers...)
 		}
+		if r.Pattern == "POST /live" || r.Pattern == "POST /live/access" { // for the live board
+			r.Pattern = "POST " + demoPrefix + r.path()
+			r.Guard = module.Anyone
+			r.handlers = append([]fiber.Handler{s.user}, r.handlers...)
+			list = append(list, r)
+		}
 		if r.forBrowsers() {
 			r.Pattern = r.method() + " " + demoPrefix + r.path()
 			list = append(list, r)

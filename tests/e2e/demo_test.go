@@ -212,7 +212,7 @@ func TestRoutesOfTheDemo(t *testing.T) {
 	}
 
 	off := gatewaytest.Start(t, key, "HERALD_DEMO=off")
-	for _, route := range []string{"GET digest", "GET steps/1", "GET users/alice/notifications/1", "PATCH users/alice/notifications/1"} {
+	for _, route := range []string{"GET digest", "GET steps/1", "POST live", "POST live/access", "GET users/alice/notifications/1", "PATCH users/alice/notifications/1"} {
 		method, path, _ := strings.Cut(route, " ")
 		checkProblem(t, g.Do(method, "/demo/as/alice/"+path, "", g.Origin()), 401)
 		checkProblem(t, off.Do(method, "/demo/as/alice/"+path, "", off.Origin()), 404)

@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+)
+
+// pane is a JavaScript expression for a user's page of the live board.
+func pane(id string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll("#live[open] .pane")].find((e) => e.ariaLabel === %q)`, id+"’s page")
+}
+
+func (p *tab) moveCard(id, title string) {
+	p.t.Helper()
+	p.run(fmt.Sprintf(`[...%s.querySelectorAll("button")].find((e) => e.textContent === %q).click()`, pane(id), title))
+}
+
+// awaitCards waits for the titles in a user's columns, which are separated by "|".
+func (p *tab) awaitCards(id, want string) {
+	p.t.Helper()
+	p.await(id+"’s cards", fmt.Sprintf(`[...%s.querySelectorAll(".columns > div")].map((column) =>
+		[...column.querySelectorAll("button")].map((e) => e.textContent)).join("|") === %q`, pane(id), want))
+}
+
+func (p *tab) awaitBoardViewers(id, want string) {
+	p.t.Helper()
+	p.await("the viewers "+want, fmt.Sprintf(`[...%s.querySelectorAll(".face")].map((e) => e.textContent).sort().join() === %q`, pane(id), want))
+}
+
+func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
+	t.Parallel()
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
+
+	const id = "<b>o'n"
+	p := startBrowser(t, g).openDemo(id)
+	p.emulate("light", 1200)
+
+	const liveCode = `performance.getEntriesByType("resource").filter(({name}) => /\/(board|live)\.js$/.test(new URL(name).pathname)).length`
+	p.await("no live code", liveCode+` === 0`)
+
+	p.play("board", 1)
+	p.await("the board's code and the client's", liveCode+` >= 2`)
+	for _, who := range []string{id, "bob"} {
+		p.awaitCards(who, "Pricing page,Help articles|Launch post|New logo")
+		p.awaitBoardViewers(who, id+",bob")
+	}
+
+	p.moveCard(id, "Pricing page")
+	p.moveCard(id, "Launch post")
+	p.awaitCards("bob", "Help articles|Pricing page|New logo,Launch post")
+	p.runShown(`"seq":`)
+	p.awaitUnread("bob", 0)
+	p.checkLayout("demo-board", "light", 1200)
+
+	// A page that was offline skips to the newest update.
+	p.run(`document.getElementById("cut").click()`)
+	p.await("that the page is offline", pane(id)+`.innerText.includes("offline")`)
+	p.moveCard("bob", "New logo")
+	p.moveCard("bob", "Help articles")
+	p.awaitCards("bob", "New logo|Pricing page,Help articles|Launch post")
+	p.run(`document.getElementById("cut").click()`)
+	p.awaitCards(id, "New logo|Pricing page,Help articles|Launch post")
+
+	p.do(click("live-access"))
+	p.awaitCards("bob", "")
+	p.awaitBoardViewers(id, id)
+	p.moveCard(id, "New logo")
+	p.awaitCards(id, "|Pricing page,Help articles,New logo|Launch post")
+	p.awaitCards("bob", "")
+	p.checkLayout("demo-board-denied", "dark", 1200)
+
+	p.do(click("live-access"))
+	p.awaitCards("bob", "|Pricing page,Help articles,New logo|Launch post")
+
+	// A terminal can send any JSON, and the board opens a second time with it.
+	p.do(click("live-close"))
+	responds(t, g.Backend("POST", "/live", `{"about":"demo:board","message":{"todo":["<img src=x>",7],"doing":"none"}}`), 200, "")
+	p.emulate("light", 320)
+	p.play("board", 1)
+	p.await("the board on the screen", `document.getElementById("live-title").getBoundingClientRect().bottom < innerHeight`)
+	p.awaitCards("bob", "<img src=x>||")
+	p.awaitBoardViewers("bob", id+",bob")
+	p.checkLayout("demo-board-phone", "light", 320)
+
+	p.run(user("bob") + `.querySelector(".logout").click()`)
+	p.await("the logout", pane("bob")+`.innerText.includes("bob is logged out")`)
+	p.awaitCards("bob", "")
+}
