@@ -1,7 +1,8 @@
-// All that the backend does about notifications. Herald stores them, so the app has no table.
+// All that the backend does about notifications and live pages. Herald stores the notifications,
+// so the app has no table for them.
 import { Herald, verifyWebhook } from 'herald-client/server';
 import { apiKey, emailTimes, gatewayUrl, timeoutMs, webhookSecret } from './settings.js';
-/** @import { Comment, Invitation, Project, User } from './data.js' */
+/** @import { Comment, Invitation, Project, User, Workspace } from './data.js' */
 /** @import { Fallback, WebhookHeaders } from 'herald-client/server' */
 
 // Someone is waiting for a page, so an attempt and the retries end early.
@@ -85,6 +86,55 @@ export const responded = ({ project, to }, accepted) => herald.notify({
   topics: [project.id], ...thing(project), kind: 'member', fallback,
   message: { title: `${to.name} ${accepted ? 'joined' : 'declined to join'} ${project.name}` },
 });
+
+/** @typedef {{ about: string, workspace: string, since?: number }} Watch what a page watches */
+
+/** @param {unknown} error */
+const log = (error) => console.error(String(error));
+/** @param {Workspace} workspace */
+const projectList = (workspace) => ({ about: 'projects', workspace: workspace.id });
+
+/**
+ * Lets a user watch a resource. Call it before you read the page's data. If it fails, the page is
+ * served anyway, and asks again.
+ * @param {User} user @param {{ about: string, workspace: string }} resource
+ * @returns {Promise<Watch>}
+ */
+async function allow(user, resource) {
+  const grant = await herald.changeLiveAccess({ ...resource, allow: [user.id] }).catch(log);
+  return { ...resource, since: grant?.seq };
+}
+
+/** @param {User} user @param {Project} project */
+export const watchProject = (user, project) => allow(user, thing(project));
+/** @param {User} user @param {Workspace} workspace */
+export const watchWorkspace = (user, workspace) => allow(user, projectList(workspace));
+
+// Nobody waits for the following calls. An update only tells pages to fetch themselves again, so
+// it has no content that a user might not be allowed to see.
+
+/** @param {{ about: string, workspace: string }} resource */
+function update(resource) {
+  herald.updateLive({ ...resource, message: { changed: true } }).catch(log);
+}
+
+/** @param {Project} project */
+export function projectChanged(project) {
+  update(thing(project));
+  update(projectList(project.workspace));
+}
+
+/** @param {Project} project @param {User} user */
+export function memberLeft(project, user) {
+  herald.changeLiveAccess({ ...thing(project), deny: [user.id] }).catch(log);
+  projectChanged(project);
+}
+
+/** @param {Project} project */
+export function projectGone(project) {
+  herald.deleteLive(aboutOf(project), { workspace: project.workspace.id }).catch(log);
+  update(projectList(project.workspace));
+}
 
 /**
  * Returns the response to an invitation, if the webhook has one. Throws if it is not authentic.

@@ -6,6 +6,7 @@ import { gatewayUrl, mailboxUrl } from './settings.js';
 import { MAX_TEXT, REMINDER_MINUTES } from './team.js';
 /** @import { Comment, Project, User, Workspace } from './data.js' */
 /** @import { Html } from './html.js' */
+/** @import { Watch } from './notifications.js' */
 
 /** @typedef {keyof typeof notices} Notice */
 const notices = {
@@ -65,10 +66,10 @@ export const failure = (message) => page(message, html`
 <main class="card alone"><h1>${message}</h1><p><a href="/">Go to the start page</a></p></main>`);
 
 /**
- * @param {{ user: User, workspace: Workspace, project?: Project, said: string | null }} view
+ * @param {{ user: User, workspace: Workspace, project?: Project, watch: Watch, said: string | null }} view
  * @param {Html} content
  */
-function layout({ user, workspace, project, said }, content) {
+function layout({ user, workspace, project, watch, said }, content) {
   return page((project ?? workspace).name, html`
 <script type="module" src="${gatewayUrl}/inbox.js"></script>
 <script type="module" src="/page.js"></script>
@@ -86,16 +87,16 @@ function layout({ user, workspace, project, said }, content) {
     ${avatar(user)} <span id="me">${user.name}</span> <button class="quiet">Log out</button>
   </form>
 </header>
-<main>${notice(said)}${content}</main>
+<main data-watch="${JSON.stringify(watch)}">${notice(said)}${content}</main>
 ${mailboxUrl && html`<footer class="soft">
   Unread notifications become a digest in <a href="${mailboxUrl}">the test mailbox</a>.
 </footer>`}`);
 }
 
-/** @param {User} user @param {Workspace} workspace @param {string | null} said */
-export function workspace(user, workspace, said) {
+/** @param {User} user @param {Workspace} workspace @param {Watch} watch @param {string | null} said */
+export function workspace(user, workspace, watch, said) {
   const projects = projectsOf(user, workspace);
-  return layout({ user, workspace, said }, html`
+  return layout({ user, workspace, watch, said }, html`
 <h1>Your projects in ${workspace.name}</h1>
 <div id="projects" class="projects" data-live>
   ${projects.map((project) => html`<a class="card" href="/projects/${project.id}">
@@ -140,11 +141,11 @@ function reminderForm(project, at) {
 </form>`;
 }
 
-/** @param {User} user @param {Project} project @param {string | null} said */
-export function project(user, project, said) {
+/** @param {User} user @param {Project} project @param {Watch} watch @param {string | null} said */
+export function project(user, project, watch, said) {
   const { id, workspace, members, comments } = project;
   const others = [...workspace.members].filter((other) => !members.has(other));
-  return layout({ user, workspace, project, said }, html`
+  return layout({ user, workspace, project, watch, said }, html`
 <p class="back"><a href="/workspaces/${workspace.id}">All projects</a></p>
 <h1>${project.name}</h1>
 <div class="columns">

@@ -51,7 +51,7 @@ async function submit(path, work, success) {
 }
 
 /** @param {User} user @param {string} method @param {URL} url @param {URLSearchParams} form */
-function routeUser(user, method, url, form) {
+async function routeUser(user, method, url, form) {
   const [, table, id = '', ...rest] = url.pathname.split('/');
   const route = [method, ...rest].join(' ');
   const said = url.searchParams.get('notice');
@@ -61,14 +61,20 @@ function routeUser(user, method, url, form) {
   const workspace = table === 'workspaces' ? workspaces.get(id) : undefined;
   if (workspace?.members.has(user)) {
     const path = `/workspaces/${id}`;
-    if (route === 'GET') return show(pages.workspace(user, workspace, said));
+    if (route === 'GET') {
+      const watch = await notify.watchWorkspace(user, workspace);
+      return show(pages.workspace(user, workspace, watch, said));
+    }
     if (route === 'POST announce') return submit(path, team.announce(user, text), 'announced');
   }
 
   const project = table === 'projects' ? projects.get(id) : undefined;
   if (project?.members.has(user)) {
     const path = `/projects/${id}`;
-    if (route === 'GET') return show(pages.project(user, project, said));
+    if (route === 'GET') {
+      const watch = await notify.watchProject(user, project);
+      return show(pages.project(user, project, watch, said));
+    }
     if (route === 'POST comment') return submit(path, team.comment(project, user, text));
     if (route === 'POST comment edit') {
       return submit(path, team.editComment(project, user, commentId, text));

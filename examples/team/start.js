@@ -74,7 +74,7 @@ if (!env.HERALD_SMTP_URL) {
 
 run(program, ['serve', '--listen', gateway, '--admin-listen', 'off', '--demo', 'off'], {
   REDIS_URL: '', // the embedded Redis, which forgets everything when the app does
-  HERALD_API_KEYS: `team:${key}`,
+  HERALD_API_KEYS: `team:${key}:publish+broadcast+sessions+live`,
   HERALD_AUTH_URL: `http://${app}/me`,
   HERALD_ALLOWED_ORIGINS: `http://${app}`,
   HERALD_KINDS_FILE: 'kinds.json',

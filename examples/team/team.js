@@ -33,6 +33,7 @@ function checked(input) {
 export async function comment(project, author, input) {
   const comment = { id: randomUUID(), author, text: checked(input) };
   project.comments.push(comment);
+  notify.projectChanged(project);
   await notify.commented(project, comment).catch(failWith('unannounced'));
 }
 
@@ -43,6 +44,7 @@ export async function announce(author, input) {
 }
 
 // From here to leave, the gateway comes first, so that the user can try again after a failure.
+// Open pages are told last, because they then fetch the new data.
 
 /** @param {Project} project @param {User} author @param {string} id */
 function ownComment(project, author, id) {
@@ -57,6 +59,7 @@ export async function editComment(project, author, id, input) {
   const text = checked(input);
   await notify.commentEdited(project, { ...comment, text }).catch(failWith('unavailable'));
   comment.text = text;
+  notify.projectChanged(project);
 }
 
 /** @param {Project} project @param {User} author @param {string} id */
@@ -64,6 +67,7 @@ export async function deleteComment(project, author, id) {
   const comment = ownComment(project, author, id);
   await notify.commentDeleted(project, comment).catch(failWith('unavailable'));
   project.comments = project.comments.filter((c) => c !== comment);
+  notify.projectChanged(project);
 }
 
 /** @param {Project} project @param {User} user */
@@ -72,6 +76,7 @@ export async function deleteProject(project, user) {
   await notify.projectDeleted(project).catch(failWith('unavailable'));
   for (const { id } of invitationsTo(project)) invitations.delete(id);
   projects.delete(project.id);
+  notify.projectGone(project);
 }
 
 /** Sets or moves a reminder. @param {Project} project @param {User} user @param {string} delay */
@@ -99,6 +104,7 @@ export async function leave(project, user) {
   project.reminders.delete(user);
   await notify.unsubscribe(project, user).catch(failWith('unavailable'));
   project.members.delete(user);
+  notify.memberLeft(project, user);
 }
 
 /** @param {Project} project @param {User} from @param {string} userId */
@@ -110,6 +116,7 @@ export async function invite(project, from, userId) {
   const id = invitationsTo(project).find((i) => i.to === to)?.id ?? randomUUID();
   const invitation = { id, project, from, to };
   invitations.set(id, invitation);
+  notify.projectChanged(project);
   await notify.invited(invitation).catch(failWith('unavailable'));
 }
 
@@ -122,5 +129,6 @@ export async function respond({ invitationId, userId, accepted }) {
   if (invitation?.to.id !== userId) return;
   if (accepted) await join(invitation.project, invitation.to);
   invitations.delete(invitationId);
+  notify.projectChanged(invitation.project);
   await notify.responded(invitation, accepted).catch(console.error);
 }

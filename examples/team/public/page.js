@@ -10,13 +10,19 @@ const { herald } = /** @type {HeraldInbox} */ (document.querySelector('herald-in
  */
 function coalesced(task) {
   let pending = 0;
-  return async () => {
-    if (pending++) return;
+  let finished = Promise.resolve();
+
+  async function run() {
     while (pending) {
       const covered = pending;
       await task().catch(console.warn);
       pending -= covered;
     }
+  }
+
+  return () => {
+    if (!pending++) finished = run();
+    return finished;
   };
 }
 
@@ -29,20 +35,34 @@ const showCounts = coalesced(async () => {
   }
 });
 
-const refresh = coalesced(async () => {
+const main = /** @type {HTMLElement} */ (document.querySelector('main'));
+
+/** Fetches this page again, which also renews the grant to watch it, and shows what has changed. */
+async function fetchPage() {
   const response = await fetch(location.pathname);
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+
+  if (response.status === 404) { // the project was deleted, or the user has left it
+    main.replaceChildren(...page.querySelectorAll('main > *'));
+    stopWatching?.();
+  }
+
   for (const part of document.querySelectorAll('[data-live]')) {
     const fresh = page.getElementById(part.id);
     if (part.querySelector('details[open]')) continue; // the user is editing a comment
     if (fresh && !fresh.isEqualNode(part)) part.replaceWith(fresh);
   }
-});
+}
+
+const refresh = coalesced(fetchPage);
+const { about, workspace, since } = JSON.parse(main.dataset.watch ?? '');
+const stopWatching = herald?.live(about, refresh, { workspace, since, renew: refresh, denied: refresh });
+
+// Shows the changes that arrived while the user was editing.
+main.addEventListener('toggle', () => main.querySelector('details[open]') || refresh(), true);
 
 herald?.on('open', showCounts);
 herald?.on('unread', showCounts);
-// Without the filter, this listener would count as showing every workspace, which cancels their e-mails.
-herald?.on('notification', refresh, () => false);
 showCounts();
 
 export {};
