@@ -8,6 +8,7 @@ import express from 'express';
 import session from 'express-session';
 import { createClient } from 'redis';
 import { callHerald } from './herald.js';
+import { app as tickets } from './tickets.js';
 
 const redis = createClient({ url: process.env.SESSION_REDIS_URL });
 redis.on('error', (error) => console.error('Redis:', error.message));
@@ -54,9 +55,11 @@ async function sendSeries(userId) {
   }
 }
 
-// Anyone can log in as Ana. Your app checks a password here.
+app.use(tickets);
+
+// Anyone can log in as Ana or Bo. Your app checks a password here.
 app.post('/login', async (req, res) => {
-  await logIn(req, 'ana');
+  await logIn(req, req.body?.userId === 'bo' ? 'bo' : 'ana');
   res.sendStatus(204);
 });
 

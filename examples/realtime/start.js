@@ -61,7 +61,7 @@ const [dashboard, app, heraldRedis, sessionRedis] = others.slice(3);
 const key = randomBytes(24).toString('hex');
 const secret = randomBytes(24).toString('hex');
 
-if (!existsSync('node_modules/express')) execSync('npm ci', { stdio: 'inherit' });
+if (!existsSync('node_modules/herald-client')) execSync('npm ci', { stdio: 'inherit' });
 
 const gateway = env.GATEWAY ?? '../../bin/gateway';
 if (!env.GATEWAY) {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,7 +22,7 @@ const realtimeDir = "../../examples/realtime"
 // text in the output.
 func startRealtimeExample(t *testing.T) (url string, enter func(line, prints string)) {
 	t.Helper()
-	tool(t, realtimeDir+"/node_modules/express")
+	tool(t, realtimeDir+"/node_modules/herald-client")
 	redistest.Require(t, "nginx")
 	redistest.Require(t, "redis-server")
 
@@ -136,17 +135,8 @@ func TestIntegrationRealtimeExampleLosesNothingWithItsNode(t *testing.T) {
 func TestRealtimeGuideShowsTheExamplesCode(t *testing.T) {
 	t.Parallel()
 
-	read := func(name string) string {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		return regexp.MustCompile(`(?m)^/\*\*.*\*/\n`).ReplaceAllString(string(text), "")
-	}
-
-	guide := read("../../docs/real-time.md")
-	example := read(realtimeDir+"/app.js") + read(realtimeDir+"/herald.js") + read(realtimeDir+"/public/page.js")
+	guide := withoutTypes(t, "../../docs/real-time.md")
+	example := withoutTypes(t, realtimeDir+"/app.js") + withoutTypes(t, realtimeDir+"/herald.js") + withoutTypes(t, realtimeDir+"/public/page.js")
 
 	for _, code := range gatewaytest.CodeBlocks(guide, "js") {
 		if !strings.Contains(example, code) && !strings.Contains(code, "order-17") {

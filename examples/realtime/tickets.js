@@ -1,0 +1,63 @@
+// The backend of a live ticket page. docs/live.md shows the first half of this code.
+/// <reference types="node" />
+import express from 'express';
+import * as db from './db.js';
+import { Herald } from 'herald-client/server';
+
+const { GATEWAY_URL = '', GATEWAY_KEY = '' } = process.env;
+const herald = new Herald({ url: GATEWAY_URL, apiKey: GATEWAY_KEY });
+
+export const app = express.Router();
+
+app.get('/tickets/:id', async (req, res) => {
+  const { id } = req.params;
+  const { userId } = req.session;
+  if (!userId || !await db.mayView(userId, id)) return res.sendStatus(403);
+
+  const grant = await herald.changeLiveAccess({
+    about: `ticket:${id}`, allow: [userId], viewers: true,
+  }).catch(console.error);
+
+  res.json({ since: grant?.seq, ticket: await db.loadTicket(id) });
+});
+
+/** @param {string} id @param {{ title?: string, status: string }} changes */
+async function updateTicket(id, changes) {
+  const ticket = await db.saveTicket(id, changes);
+
+  await herald.updateLive({
+    about: `ticket:${id}`, message: ticket, version: ticket.version,
+  });
+}
+
+/** @param {string} id @param {string} userId */
+async function withdrawAccess(id, userId) {
+  await db.removeMember(id, userId);
+  await herald.changeLiveAccess({ about: `ticket:${id}`, deny: [userId] });
+}
+
+app.put('/tickets/:id', async (req, res) => {
+  const { id } = req.params;
+  const { userId } = req.session;
+  if (!userId || !await db.mayView(userId, id)) return res.sendStatus(403);
+
+  const { title, status } = req.body ?? {};
+  const validTitle = typeof title === 'string' && title.length <= 200;
+  if (!validTitle || !['Open', 'Waiting', 'Solved'].includes(status)) return res.sendStatus(400);
+
+  await updateTicket(id, title.trim() ? { title, status } : { status });
+  res.sendStatus(204);
+});
+
+// Ana owns the ticket, and decides whether Bo may see it.
+app.use('/tickets/17/members', (req, res, next) => req.session.userId === 'ana' ? next() : res.sendStatus(403));
+
+app.put('/tickets/17/members/bo', async (_req, res) => {
+  await db.addMember('17', 'bo');
+  res.sendStatus(204);
+});
+
+app.delete('/tickets/17/members/bo', async (_req, res) => {
+  await withdrawAccess('17', 'bo');
+  res.sendStatus(204);
+});
