@@ -57,7 +57,7 @@ func TestAPIKeysLookup(t *testing.T) {
 		secret, name string
 		scopes       Scopes
 	}{
-		{"aaaaaaaaaaaaaaaa", "billing", ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending},
+		{"aaaaaaaaaaaaaaaa", "billing", ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending | ScopeLive},
 		{"bbbb!\"bbbb=bbbb~", "shop.2_x-Y", ScopePublish | ScopePresence},
 		{"cccccccccccccccc", "z", ScopeSessions},
 	} {

@@ -190,7 +190,7 @@ func TestPublisher(t *testing.T) {
 		{"two API keys joined by a proxy", BackendBearer([]string{"Bearer " + apiKey + "," + apiKey}), ScopePublish, errAuthorization, Principal{}},
 		{"API key with a space and a comma", BackendBearer([]string{"Bearer " + apiKey + ", x"}), ScopePublish, errAuthorization, Principal{}},
 		{"API key", given(apiKey), ScopePublish, nil, Principal{Name: "billing", Method: MethodAPIKey, Scopes: ScopePublish}},
-		{"API key that looks like a JWT", given("a.b.cccccccccccc"), ScopePresence, nil, Principal{Name: "ops", Method: MethodAPIKey, Scopes: ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending, Unscoped: true}},
+		{"API key that looks like a JWT", given("a.b.cccccccccccc"), ScopePresence, nil, Principal{Name: "ops", Method: MethodAPIKey, Scopes: ScopesAll | ScopeBroadcast | ScopeTimeline | ScopeSupport | ScopeSending | ScopeLive, Unscoped: true}},
 		{"API key lacks it", given(apiKey), ScopeSessions, ErrScope, Principal{}},
 		{"API key lacks one of two", given(apiKey), ScopePublish | ScopeSessions, ErrScope, Principal{}},
 		{"JWT", given(hs256(t, claimsOf("backend", `"scope":"publish"`))), ScopePublish, nil,

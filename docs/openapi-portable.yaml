@@ -4852,6 +4852,14 @@ paths:
       responses:
         '200':
           description: The event stream. It lasts until the connection closes.
+          headers:
+            X-Accel-Buffering:
+              description: Stops nginx from buffering the stream.
+              required: true
+              schema: {const: 'no'}
+            Retry-After:
+              description: The number of seconds to wait, as for `GET /events`.
+              schema: {type: integer, minimum: 1}
           content:
             text/event-stream:
               schema: {type: string}
@@ -4986,7 +4994,10 @@ paths:
         - tokenInUrl: []
         - ticketInUrl: []
       parameters:
-        - $ref: '#/components/parameters/Since'
+        - name: since
+          in: query
+          description: The notification ID after which to resume, as for `GET /poll`.
+          schema: {$ref: '#/components/schemas/Id'}
         - $ref: '#/components/parameters/Quiet'
         - $ref: '#/components/parameters/Changed'
         - name: wait

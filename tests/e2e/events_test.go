@@ -33,7 +33,13 @@ type event struct {
 // subscribe opens GET /events, which is ended with the test.
 func subscribe(t *testing.T, g *gatewaytest.Gateway, path string, header ...string) *eventStream {
 	t.Helper()
-	req, err := http.NewRequest("GET", g.URL+path, nil)
+
+	return openEvents(t, g, "GET", path, "", header...)
+}
+
+func openEvents(t *testing.T, g *gatewaytest.Gateway, method, path, body string, header ...string) *eventStream {
+	t.Helper()
+	req, err := http.NewRequest(method, g.URL+path, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +55,7 @@ func subscribe(t *testing.T, g *gatewaytest.Gateway, path string, header ...stri
 	t.Cleanup(func() { _ = resp.Body.Close(); transport.CloseIdleConnections() })
 	if resp.StatusCode != 200 {
 		body, _ := io.ReadAll(resp.Body)
-		t.Fatalf("GET %s: %d %s", path, resp.StatusCode, body)
+		t.Fatalf("%s %s: %d %s", method, path, resp.StatusCode, body)
 	}
 	s := &eventStream{resp: resp, lines: bufio.NewScanner(resp.Body)}
 	s.lines.Buffer(nil, 1<<20)

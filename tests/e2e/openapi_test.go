@@ -324,7 +324,7 @@ func (o operation) scope(scheme string) (scope string) {
 func (e example) check(c *cast, path, body string, header []string) {
 	c.t.Helper()
 	if e.response.Child("content", "text/event-stream").Value != nil {
-		e.checkStream(c, path, header)
+		e.checkStream(c, path, body, header)
 		return
 	}
 	a := c.g.Do(e.method, path, body, header...)
@@ -390,14 +390,21 @@ func differs(shown, got any) string {
 	return ""
 }
 
-// checkStream reads an event stream up to a notification.
-func (e example) checkStream(c *cast, path string, header []string) {
+// checkStream reads an event stream up to a notification, or up to the answer if the body watches a resource.
+func (e example) checkStream(c *cast, path, body string, header []string) {
 	c.t.Helper()
-	s := subscribe(c.t, c.g, path, header...)
+
+	last := "notification"
+	if body != "" {
+		last = "live"
+		header = append(header, "Content-Type: application/json")
+	}
+
+	s := openEvents(c.t, c.g, e.method, path, body, header...)
 	if err := openapi.CheckHeader(e.response, s.resp.Header); err != nil {
 		c.t.Error(err)
 	}
-	for name := ""; name != "notification"; {
+	for name := ""; name != last; {
 		got, err := s.next()
 		if err != nil {
 			c.t.Fatal(err)
