@@ -40,6 +40,7 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Check where you use collapse keys"},
 	{release: "0.13.0", step: "Use `PATCH` to change what a user has chosen"},
 	{release: "0.13.0", step: "Give quiet hours a time zone"},
+	{release: "0.13.0", step: "Allow the client's new file, `live.js`"},
 	{release: "0.13.0", step: "Start using live resources after the last old node"},
 	{release: "0.13.0", step: "Expect ephemeral notifications in quiet hours", excuses: `decision=\W*skipped_quiet`},
 	{release: "0.13.0", step: "Keep your preferences route available"},
