@@ -52,6 +52,10 @@ func differences(path string, old, today any, exact bool) (list []string) {
 		}
 	case []any:
 		today := today.([]any)
+		if strings.HasSuffix(path, " > features") { // of hello, where clients look for one name
+			return missing(path, setOfValues(old), setOfValues(today))
+		}
+
 		if !exact {
 			old, today = fromSteadyFinding(old), fromSteadyFinding(today)
 			old = old[:min(len(old), len(today), 1)]
@@ -131,6 +135,26 @@ func set(names ...string) map[string]any {
 		}
 	}
 	return all
+}
+
+func setOfValues(values []any) map[string]any {
+	var names []string
+	for _, value := range values {
+		names = append(names, fmt.Sprint(value))
+	}
+
+	return set(names...)
+}
+
+func TestHelloMayGainFeaturesButNotLoseThem(t *testing.T) {
+	old := decode(`{"features":["a","b"]}`)
+
+	for today, want := range map[string]int{`["a","b","c"]`: 0, `["a","c"]`: 1, `[]`: 2, `null`: 1} {
+		got := missing("hello", old, decode(`{"features":`+today+`}`))
+		if len(got) != want {
+			t.Errorf("%s: %q", today, got)
+		}
+	}
 }
 
 // decode returns the value of a JSON text, and any other text as a string.
