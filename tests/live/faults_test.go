@@ -3,6 +3,7 @@ package live
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"herald/internal/testing/await"
@@ -23,11 +24,11 @@ var faults = []struct {
 		s.mix()
 	}},
 	{"late messages", func(s *scenario) {
-		s.network.set(outage{selects: s.subscriptions(), holdReplies: true})
+		s.changeOnce(func() { s.network.set(outage{selects: s.subscriptions(), holdReplies: true}) })
 		s.mix()
 	}},
 	{"late subscribing", func(s *scenario) {
-		s.network.set(outage{selects: s.subscriptions(), holdRequests: true})
+		s.changeOnce(func() { s.network.set(outage{selects: s.subscriptions(), holdRequests: true}) })
 		s.addResource()
 		s.mix()
 		s.awaitUpdates()
@@ -35,20 +36,97 @@ var faults = []struct {
 	{"lost messages", func(s *scenario) {
 		selects := s.subscriptions()
 
-		s.network.set(outage{selects: selects, holdReplies: true})
+		s.changeOnce(func() { s.network.set(outage{selects: selects, holdReplies: true}) })
 		s.mix()
 		s.network.set(outage{selects: selects, drop: true})
 		s.mix()
 		s.awaitUpdates()
 	}},
 	{"late replies", func(s *scenario) {
-		s.holdReplies()
+		s.changeOnce(s.holdReplies)
 		s.addResource()
 		s.mix()
 		s.awaitUpdates()
 	}},
 	{"late replies after a lost subscription", (*scenario).delayRecovery},
+	{"denials that vanish", (*scenario).loseDenials},
 	{"slow readers", (*scenario).floodSlowReaders},
+}
+
+// changeOnce starts a fault, and lets a page on the faulty node watch new resources. Then each of them gets a single
+// update or denial, so no later step can make up for a node that mishandles it.
+func (s *scenario) changeOnce(startFault func()) {
+	user := fmt.Sprint("solo", len(s.pages))
+	p := s.open(user, "ws", s.faulty)
+
+	var fresh []resource
+	for i := range 4 {
+		r := resource{About: fmt.Sprint(user, ":", i)}
+		fresh = append(fresh, r)
+		s.grant(r, false, 0, user)
+	}
+
+	s.notify(user)
+	s.await(func() []string { return s.unmet(p, false) })
+
+	startFault()
+
+	for _, r := range fresh {
+		s.watch(p, r)
+	}
+
+	// The node should have sent its reads by the time of the changes. Most faults hold up the answers, so do not insist.
+	await.Within(200*time.Millisecond, func() (answered bool) {
+		s.locked(func() { answered = len(s.unmet(p, false)) == 0 })
+
+		return answered
+	})
+
+	s.publish(fresh[0], 0, 0)
+	s.publish(fresh[1], 0, 0)
+	s.deny(byAccess, user, fresh[2])
+	s.deny(byDeletion, user, fresh[3])
+	s.awaitUpdates()
+}
+
+// loseDenials keeps denials from a node whose subscription seems to work. The next updates must still not leak.
+func (s *scenario) loseDenials() {
+	node := s.faulty
+	user := fmt.Sprint("deaf", len(s.pages))
+
+	for _, transport := range transports {
+		s.open(user, transport, node)
+	}
+
+	var tickets []resource
+	for i := range 3 {
+		r := resource{About: fmt.Sprint("ticket:", user, "-", i)}
+		tickets = append(tickets, r)
+		s.grant(r, false, 0, user)
+
+		for _, p := range s.pagesOf(user) {
+			s.watch(p, r)
+		}
+	}
+
+	s.settle(false)
+
+	var lost atomic.Int64
+	s.network.set(outage{selects: func(r route) bool { return r.node == node && r.subscription }, lost: &lost})
+
+	s.deny(byAccess, user, tickets[0])
+	s.deny(byAccess, user, tickets[1])
+	s.deny(byDeletion, user, tickets[2])
+
+	// The pages are on another node if this one has rejected them, so this wait may be in vain.
+	await.Within(time.Second, func() bool { return lost.Load() >= int64(len(tickets)) })
+	s.network.set(outage{})
+
+	s.deny(byAccess, "stranger", tickets[1])
+
+	for _, r := range tickets {
+		s.publish(r, 0, 0)
+	}
 }
 
 // subscriptions selects the faulty node's subscriptions. On a Cluster, it may select only one shard's.

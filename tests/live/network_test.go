@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"net"
+	"regexp"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -22,7 +24,13 @@ type outage struct {
 	holdRequests bool
 	holdReplies  bool // including the messages of a subscription
 	drop         bool // closes the connections, new ones too, and loses what was held
+
+	// lost counts messages about tickets, which then vanish without a sign, as they can between a Cluster's servers.
+	lost *atomic.Int64
 }
+
+// ticketChannel matches a Pub/Sub message up to the word "ticket" in its channel's name.
+var ticketChannel = regexp.MustCompile(`message\r\n(\$\d+\r\n\S*\*\S*\r\n)?\$\d+\r\n\S*ticket`)
 
 // network relays the nodes' connections to Redis. Unlike a faultproxy.Proxy, it can tell nodes apart, and a node's
 // subscription from its other connections.
@@ -138,6 +146,13 @@ func (n *network) admit(l *link, data []byte, request bool) bool {
 	for n.links[l] && n.outage.selects != nil && n.outage.selects(l.route) {
 		if n.outage.drop {
 			return false
+		}
+
+		if n.outage.lost != nil && !request {
+			for _, match := range ticketChannel.FindAllIndex(data, -1) {
+				data[match[1]-1] = 'x' // nobody watches that channel
+				n.outage.lost.Add(1)
+			}
 		}
 
 		if (request && !n.outage.holdRequests) || (!request && !n.outage.holdReplies) {

@@ -222,7 +222,7 @@ func (s *scenario) nextDenialKind() denialKind {
 	return kind
 }
 
-// withdraw denies a user a resource, and then tries each way in which the denial could leak or be undone.
+// withdraw denies a user a resource, and replaces a user or resource that is useless afterwards.
 func (s *scenario) withdraw(kind denialKind) {
 	user := pick(s, latest(s.users, activeUsers))
 	candidates := slices.Clone(latest(s.resources, activeResources))
@@ -241,6 +241,22 @@ func (s *scenario) withdraw(kind denialKind) {
 
 	d := s.denyWhileGranting(kind, user, r, raced)
 
+	// Sometimes nothing follows, so the pages can only learn of the denial from the denial itself.
+	if s.random.IntN(4) > 0 || kind == byErasure {
+		s.probe(d, kind, user, r, raced)
+	}
+
+	switch kind {
+	case byDeletion:
+		s.addResource()
+	case byUser, byErasure:
+		s.users = append([]string{user}, slices.DeleteFunc(s.users, func(u string) bool { return u == user })...)
+		s.addUser()
+	}
+}
+
+// probe tries each way in which a denial could leak or be undone.
+func (s *scenario) probe(d *denial, kind denialKind, user string, r, raced resource) {
 	for _, other := range append(slices.Clone(latest(s.resources, activeResources)), raced) {
 		if d.covers(user, other) && (kind != byDeletion || s.random.IntN(2) == 0) {
 			s.publish(other, 0, 0)
@@ -255,14 +271,6 @@ func (s *scenario) withdraw(kind denialKind) {
 	// Another user's watch makes the node read the newest update, which it must not pass on to the denied user.
 	for _, p := range s.pagesOf(pick(s, latest(s.users, activeUsers))) {
 		s.watch(p, r)
-	}
-
-	switch kind {
-	case byDeletion:
-		s.addResource()
-	case byUser, byErasure:
-		s.users = append([]string{user}, slices.DeleteFunc(s.users, func(u string) bool { return u == user })...)
-		s.addUser()
 	}
 }
 
