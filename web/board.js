@@ -1,7 +1,7 @@
 // The demo's live board, which both users watch side by side. demo.js loads this file when the board is opened.
 
 const ABOUT = 'demo:board';
-const COLUMNS = {todo: 'To do', doing: 'In progress', done: 'Done'};
+const COLUMNS = {todo: 'To do', doing: 'Doing', done: 'Done'};
 const MAX_CARDS = 20; // shown in a column
 
 /**

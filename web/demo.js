@@ -321,7 +321,7 @@ async function openBoard(list) {
   const opened = board = new Board(users, post, fail);
   $('live').show();
   $('live-close').focus();
-  $('live').scrollIntoView({block: 'nearest'}); // on a phone, it is below the buttons
+  $('live').scrollIntoView({block: 'nearest'}); // on a phone, it is above the app
 
   try {
     await request(list, 'POST', 'live/access', opened.grant(...users.map(({id}) => id)), 'POST /live/access');

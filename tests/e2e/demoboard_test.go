@@ -79,8 +79,9 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	responds(t, g.Backend("POST", "/live", `{"about":"demo:board","message":{"todo":["<img src=x>",7],"doing":"none"}}`), 200, "")
 	p.emulate("light", 320)
 	p.play("board", 1)
-	p.await("the board on the screen", `document.getElementById("live-title").getBoundingClientRect().bottom < innerHeight`)
 	p.awaitCards("bob", "<img src=x>||")
+	p.await("both pages on the screen", `[...document.querySelectorAll(".columns button")].map((e) => e.getBoundingClientRect())
+		.every(({top, bottom}) => top >= 0 && bottom <= innerHeight)`)
 	p.awaitBoardViewers("bob", id+",bob")
 	p.checkLayout("demo-board-phone", "light", 320)
 
