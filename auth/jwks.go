@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/MicahParks/jwkset"
+
+	"herald/internal/base/wakeup"
 )
 
 // KeySetSource returns a JSON Web Key Set (RFC 7517, section 5). If renew is set,
@@ -78,18 +80,9 @@ func NewJWKS(source KeySetSource, o JWKSOptions) *JWKS {
 // Run keeps the set current until ctx ends. Open connections and resume tickets show no token, so without it a node
 // might never learn that their key was withdrawn.
 func (j *JWKS) Run(ctx context.Context) {
-	ticker := time.NewTicker(j.o.Every / 2)
-	defer ticker.Stop()
-
-	for {
+	wakeup.Every(ctx, j.o.Every/2, func() {
 		_, _ = j.current(ctx) // the source logs its failures
-
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-	}
+	})
 }
 
 // trust replaces the trusted keys, and reports the keys that have left. The caller holds asking.

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -82,12 +83,8 @@ func NewVerifier(keys *JWTKeys, o VerifierOptions) *Verifier {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.UserClaim == "" {
-		o.UserClaim = "sub"
-	}
-	if o.ScopeClaim == "" {
-		o.ScopeClaim = "scope"
-	}
+	o.UserClaim = cmp.Or(o.UserClaim, "sub")
+	o.ScopeClaim = cmp.Or(o.ScopeClaim, "scope")
 	options := []jwt.ParserOption{
 		jwt.WithValidMethods(algorithms()), jwt.WithStrictDecoding(), jwt.WithExpirationRequired(),
 		jwt.WithIssuedAt(), jwt.WithLeeway(o.Leeway), jwt.WithTimeFunc(o.Now),

@@ -9,6 +9,7 @@
 package limiter
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -83,9 +84,7 @@ func New(rdb redis.Scripter, scope string, limit Limit, o Options) *Limiter {
 	if o.Budget <= 0 {
 		o.Budget = 100 * time.Millisecond
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	l := &Limiter{
 		scope: scope, limit: limit, budget: o.Budget, keys: o.Keys, log: o.Log,
 		window: newWindow(rdb, limit),

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/coreos/go-systemd/v22/activation"
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"herald/internal/app"
 	"herald/internal/base/system"
+	"herald/internal/base/wakeup"
 )
 
 // States of a service for systemd (sd_notify(3)).
@@ -38,17 +38,10 @@ func feedWatchdog(ctx context.Context, g *app.Gateway) {
 	if err != nil || interval == 0 {
 		return
 	}
-	tick := time.NewTicker(interval / 2)
-	defer tick.Stop()
-	for {
+	wakeup.Every(ctx, interval/2, func() {
 		g.Connections()
 		tellSystemd(g, daemon.SdNotifyWatchdog)
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+	})
 }
 
 // passedSockets returns the sockets of systemd's socket activation.

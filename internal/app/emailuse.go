@@ -36,13 +36,7 @@ func (g *Gateway) emailUseRecorder(p *publishing.Publisher) module.Module {
 	})
 
 	return module.Module{Run: func(ctx context.Context) {
-		for {
-			select {
-			case <-named:
-			case <-ctx.Done():
-				return
-			}
-
+		for wakeup.Next(ctx, named) {
 			pause := time.Hour
 			if g.recordEmailUse(ctx) != nil {
 				pause = time.Minute

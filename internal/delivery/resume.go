@@ -32,13 +32,7 @@ func (q *Queue) requestWake() { wakeup.Send(q.wake) }
 // resumable become due at once. An item has that mark if, for example, the channel's pause has postponed it (see
 // score.go).
 func (q *Queue) wakeOnRequest(ctx context.Context) {
-	for {
-		select {
-		case <-q.wake:
-		case <-ctx.Done():
-			return
-		}
-
+	for wakeup.Next(ctx, q.wake) {
 		for partition := range NumPartitions {
 			_ = q.runner.Persist(ctx, func() error { return q.wakePartition(ctx, partition) }) // it fails only if ctx ends
 			q.runner.Visit(int(partition), time.Now())

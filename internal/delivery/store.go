@@ -163,10 +163,9 @@ func (q *Queue) Offer(ctx context.Context, it Item) (waits bool, _ error) {
 }
 
 func (q *Queue) withdraw(ctx context.Context, t *Turn) error {
-	if err := q.settle(ctx, t, nil); err != nil {
-		return redisx.Unavailable("withdraw a message", err)
-	}
-	return nil
+	err := q.settle(ctx, t, nil)
+
+	return redisx.Wrap("withdraw a message", err)
 }
 
 // take claims the items whose turn it is.
@@ -231,10 +230,8 @@ func (q *Queue) forget(ctx context.Context, lane Partition, userID string) error
 	for !done && err == nil {
 		done, err = q.scanAndForget(ctx, lane, user)
 	}
-	if err != nil {
-		return redisx.Unavailable("forget queued messages", err)
-	}
-	return nil
+
+	return redisx.Wrap("forget queued messages", err)
 }
 
 // scanAndForget reports false if an item was replaced meanwhile, because the scan may have missed its successor.

@@ -152,9 +152,7 @@ const (
 
 // New returns a Fallback. Call Run to send. rdb must not retry.
 func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	f := &Fallback{d: d, log: o.Log, past: o.History, rdb: rdb, keys: o.Keys, budget: cmp.Or(o.Queue.Budget, delayed.DefaultBudget)}
 	f.dropped.Life = droppedFor
 	f.followed.Life = droppedFor

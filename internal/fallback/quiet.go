@@ -73,10 +73,8 @@ func (f *Fallback) putAside(ctx context.Context, ch *channel, it delivery.Item, 
 	if err == nil && f.while.Erased(ctx, f.rdb, it.UserID, f.budget) {
 		err = f.rdb.ZRem(ctx, key, member).Err()
 	}
-	if err != nil {
-		return redisx.Unavailable("postpone a fallback", err)
-	}
-	return nil
+
+	return redisx.Wrap("postpone a fallback", err)
 }
 
 // nowOf returns Redis's time when an entry was claimed.
@@ -212,12 +210,7 @@ func (c *changes) take() []string {
 // time zone or pause does, until ctx ends. Run does that too.
 // Call it beside Run if the node still stores preferences after it has stopped sending.
 func (f *Fallback) FollowChanges(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-f.changed.wake:
-		}
+	for wakeup.Next(ctx, f.changed.wake) {
 		failed := false
 		for users := range slices.Chunk(f.changed.take(), 500) {
 			for _, p := range f.postponed {

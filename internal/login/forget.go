@@ -63,8 +63,6 @@ func (c *Checker) Forget(ctx context.Context, userID string) error {
 	for i := 0; err == nil && i < len(handles); i++ {
 		err = c.Cache.Delete(ctx, handles[i])
 	}
-	if err != nil {
-		return redisx.Unavailable("forget logins", err)
-	}
-	return nil
+
+	return redisx.Wrap("forget logins", err)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -22,19 +23,12 @@ import (
 
 // publishCanary publishes the canary until ctx ends.
 func (b *Bus) publishCanary(ctx context.Context) {
-	t := time.NewTicker(b.o.CanaryEvery)
-	defer t.Stop()
-	for {
+	wakeup.Every(ctx, b.o.CanaryEvery, func() {
 		b.publishCanaryOnce(ctx)
 		if b.afterCanary != nil {
 			b.afterCanary()
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
-	}
+	})
 }
 
 // publishCanaryOnce publishes the canary, and finds out whether Redis takes writes: a replica

@@ -56,10 +56,8 @@ func (b *Bus) Follow(ctx context.Context, userID string) error {
 	default:
 		err = b.routes.await(ctx, fence)
 	}
-	if err != nil {
-		return redisx.Unavailable("subscribe", err)
-	}
-	return nil
+
+	return redisx.Wrap("subscribe", err)
 }
 
 // FollowEach is Follow for several users at once.
@@ -73,10 +71,9 @@ func (b *Bus) FollowEach(ctx context.Context, userIDs []string) error {
 	}
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	if err := b.routes.await(ctx, last); err != nil {
-		return redisx.Unavailable("subscribe", err)
-	}
-	return nil
+	err := b.routes.await(ctx, last)
+
+	return redisx.Wrap("subscribe", err)
 }
 
 // coverage is how the messages for local users reach this node. At least one field is true.

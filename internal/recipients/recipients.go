@@ -11,6 +11,7 @@
 package recipients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -89,9 +90,7 @@ func New(lookup Lookup, o Options) *Directory {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return &Directory{lookup: lookup, o: o, backend: newBackend(), discards: recent.Map[string, bool]{Life: time.Minute, Most: 1000}}
 }
 

@@ -298,10 +298,9 @@ func (s *Store) Mark(ctx context.Context, drafts []notify.Draft) []error {
 func (s *Store) Erase(ctx context.Context, userID string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	if err := s.rdb.Unlink(ctx, s.Keys.Record(userID), s.unsubscribesKey(userID)).Err(); err != nil {
-		return redisx.Unavailable("erase preferences", err)
-	}
-	return nil
+	err := s.rdb.Unlink(ctx, s.Keys.Record(userID), s.unsubscribesKey(userID)).Err()
+
+	return redisx.Wrap("erase preferences", err)
 }
 
 // Decided counts and remembers what stored preferences have made of a draft, whose id is 0 unless it was

@@ -67,10 +67,9 @@ func (s *Store) Suppress(ctx context.Context, userID, address string, b Bounce) 
 	defer cancel()
 
 	text, _ := json.Marshal(storedBounce{b, delivery.Fingerprint(userID, address)}) // strings and numbers always encode
-	if err := suppressScript.Run(ctx, s.rdb, []string{s.Keys.Contact(userID)}, address, text).Err(); err != nil {
-		return redisx.Unavailable("suppress an address", err)
-	}
-	return nil
+	err := suppressScript.Run(ctx, s.rdb, []string{s.Keys.Contact(userID)}, address, text).Err()
+
+	return redisx.Wrap("suppress an address", err)
 }
 
 // ReadUser reads a user's current preferences for notifications with the given labels. If withContact is set, it reads

@@ -277,11 +277,9 @@ func (s *Store) Undo(ctx context.Context, userID, token string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := s.rdb.HDel(ctx, key, token).Err(); err != nil {
-		return redisx.Unavailable("undo an unsubscribe", err)
-	}
+	err = s.rdb.HDel(ctx, key, token).Err()
 
-	return nil
+	return redisx.Wrap("undo an unsubscribe", err)
 }
 
 // respectLaterUnsubscribes edits u so that undoing it restores no opt-in that would override a more recent unsubscribe.

@@ -268,9 +268,7 @@ func (s *Store) Leave(ctx context.Context, userID, workspace string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := s.rdb.ZRem(ctx, MutesFamily.Of(s.Keys.Keyspace, userID), members).Err(); err != nil {
-		return redisx.Unavailable("remove mutes", err)
-	}
+	err = s.rdb.ZRem(ctx, MutesFamily.Of(s.Keys.Keyspace, userID), members).Err()
 
-	return nil
+	return redisx.Wrap("remove mutes", err)
 }

@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -42,7 +43,7 @@ import (
 type Deps struct {
 	Hub       *hub.Hub
 	Broker    *broker.Broker
-	Sessions  stream.Sessions // a SessionManager too, unless another program keeps them
+	Sessions  stream.Sessions // an api.SessionManager too, unless another program keeps them
 	Auth      *auth.Authenticator
 	Tokens    *auth.Verifier
 	Tickets   *auth.Tickets
@@ -157,12 +158,8 @@ const (
 // New returns a server that does not listen yet. Its event loops run; Shutdown
 // ends them.
 func New(d Deps, o Options) (*Server, error) {
-	if o.Cookie == "" {
-		o.Cookie = "sid"
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Cookie = cmp.Or(o.Cookie, "sid")
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Server{
 		Deps: d, o: o, features: append(slices.Clip(d.Modules), api.Erasure(d.Broker, d.Modules)), started: time.Now(), cookieRefusals: newCookieRefusals(),
 		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),

@@ -21,6 +21,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -149,18 +150,12 @@ type Streams struct {
 
 // New returns Streams without connections. Run looks sessions up; Close ends the work.
 func New(d Deps, o Options) *Streams {
-	if o.Ping == 0 {
-		o.Ping = 25 * time.Second
-	}
-	if o.SessionCheck == 0 {
-		o.SessionCheck = 30 * time.Second
-	}
+	o.Ping = cmp.Or(o.Ping, 25*time.Second)
+	o.SessionCheck = cmp.Or(o.SessionCheck, 30*time.Second)
 	if o.LoginChecks <= 0 {
 		o.LoginChecks = loginChecks
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Turn == nil {
 		o.Turn = func(context.Context, string) bool { return false }
 	}

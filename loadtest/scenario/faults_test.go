@@ -314,12 +314,12 @@ func TestFaultsAreReported(t *testing.T) {
 		{"one lost for one repeated", faults{drop: 50, twice: 49}, Publish, o, []string{Lost, Duplicates}, []string{Lost, Duplicates, Errors}},
 		{"reorders, one publisher", faults{swap: 50}, Publish, ordered, []string{Disorder}, []string{Duplicates, Errors, Disorder}},
 		{"reorders, mix", faults{swap: 50}, Mix, o, []string{Disorder}, []string{Duplicates, Errors, Disorder}},
-		{"sound, normal", faults{}, Normal, o, nil, []string{Lost, Duplicates, Errors}},
-		{"drops, normal", faults{drop: 50}, Normal, o, []string{Lost}, []string{Lost, Duplicates, Errors}},
-		{"rejects acks", faults{reject: 100}, Normal, o, []string{Errors}, []string{Lost, Duplicates, Errors}},
-		{"ignores acks", faults{ignore: "ack"}, Normal, o, []string{Errors}, []string{Errors}},
-		{"ignores marks", faults{ignore: "state"}, Normal, o, []string{Errors}, []string{Errors}},
-		{"ignores keys", faults{forgetKeys: true}, Normal, o, []string{Errors}, []string{Lost, Duplicates, Errors}},
+		{"sound, normal", faults{}, NormalUse.Run, o, nil, []string{Lost, Duplicates, Errors}},
+		{"drops, normal", faults{drop: 50}, NormalUse.Run, o, []string{Lost}, []string{Lost, Duplicates, Errors}},
+		{"rejects acks", faults{reject: 100}, NormalUse.Run, o, []string{Errors}, []string{Lost, Duplicates, Errors}},
+		{"ignores acks", faults{ignore: "ack"}, NormalUse.Run, o, []string{Errors}, []string{Errors}},
+		{"ignores marks", faults{ignore: "state"}, NormalUse.Run, o, []string{Errors}, []string{Errors}},
+		{"ignores keys", faults{forgetKeys: true}, NormalUse.Run, o, []string{Errors}, []string{Lost, Duplicates, Errors}},
 		{"does not collapse", faults{ignore: "ack"}, Traffic{Collapse: true}.Run, o, []string{Errors}, []string{Errors}},
 		{"sound, inbox", faults{}, Inbox, inbox, nil, []string{Errors}},
 		{"short pages, inbox", faults{busy: 7}, Inbox, inbox, []string{Errors}, []string{Errors}},
@@ -348,7 +348,7 @@ func TestFaultsAreReported(t *testing.T) {
 
 func TestNormalUseMarksAQuarterAsRead(t *testing.T) {
 	o := Options{Users: 10, Publishers: 4, Message: 100, WarmUp: 20 * time.Millisecond, Duration: 100 * time.Millisecond, Rate: 400}
-	if share := number(t, measureFake(t, faults{}, Normal, o), MarkedRead); share != 0.25 {
+	if share := number(t, measureFake(t, faults{}, NormalUse.Run, o), MarkedRead); share != 0.25 {
 		t.Errorf("%v", share)
 	}
 }

@@ -38,11 +38,6 @@ const (
 	Needless   = "needless fallbacks"
 )
 
-// Normal measures NormalUse.
-func Normal(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
-	return NormalUse.Run(ctx, st, o)
-}
-
 // fallbackAfter is the delay of the fallbacks.
 const fallbackAfter = time.Second
 

@@ -156,9 +156,7 @@ func (o Options[V]) withDefaults() Options[V] {
 	o.Stale = orDefault(o.Stale, 60*time.Second)
 	o.NotFoundTTL = orDefault(o.NotFoundTTL, 30*time.Second)
 
-	if o.Jitter == 0 {
-		o.Jitter = 0.1
-	}
+	o.Jitter = cmp.Or(o.Jitter, 0.1)
 	o.Jitter = min(o.Jitter, 1)
 	if o.Refreshes <= 0 {
 		o.Refreshes = 16
@@ -166,9 +164,7 @@ func (o Options[V]) withDefaults() Options[V] {
 	if o.Codec == nil {
 		o.Codec = JSON[V]{}
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return o
 }
 

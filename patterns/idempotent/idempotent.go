@@ -36,6 +36,7 @@
 package idempotent
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -114,16 +115,10 @@ var (
 // independent. rdb must not retry (MaxRetries -1) and must obey contexts
 // (ContextTimeoutEnabled).
 func New(rdb redis.UniversalClient, namespace string, o Options) *Processor {
-	if o.Lease == 0 {
-		o.Lease = 30 * time.Second
-	}
-	if o.Keep == 0 {
-		o.Keep = 7 * 24 * time.Hour
-	}
+	o.Lease = cmp.Or(o.Lease, 30*time.Second)
+	o.Keep = cmp.Or(o.Keep, 7*24*time.Hour)
 	o.Keep = max(o.Keep, o.Lease)
-	if o.Budget == 0 {
-		o.Budget = 400 * time.Millisecond
-	}
+	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
 	return &Processor{rdb: rdb, namespace: namespace, o: o}
 }
 

@@ -43,6 +43,7 @@
 package lock
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -141,9 +142,7 @@ func (o Options) withDefaults() Options {
 	setDefault(&o.ExtendWithin, 500*time.Millisecond)
 	setDefault(&o.Budget, 200*time.Millisecond)
 	setDefault(&o.JobTTL, 30*time.Second)
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return o
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 const (
@@ -47,13 +49,10 @@ func (w *Watcher) Reached() []ReachedLimit {
 
 // Run watches until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-
 	histories := make([]history, len(w.Pools))
 	var published time.Time
 
-	for {
+	wakeup.Every(ctx, interval, func() {
 		before := w.Reached()
 		now := w.sample(histories)
 
@@ -64,13 +63,7 @@ func (w *Watcher) Run(ctx context.Context) {
 			w.Changed(before, now)
 			published = time.Now()
 		}
-
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	})
 }
 
 // Same reports whether two limits are the same, apart from their figures.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"herald/internal/base/system"
+	"herald/internal/base/wakeup"
 )
 
 const (
@@ -61,12 +62,7 @@ func Run(ctx context.Context, traffic func() Traffic) {
 	defer tick.Stop()
 	c := count{most: most, now: most}
 	at, used, served := time.Now(), Used(), traffic()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wakeup.Next(ctx, tick.C) {
 		nowAt, nowUsed, nowServed := time.Now(), Used(), traffic()
 		if c.look(float64(nowUsed-used)/float64(nowAt.Sub(at)), nowServed.contendedSince(served)) {
 			runtime.GOMAXPROCS(c.now)

@@ -10,6 +10,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 // interval is the time between two looks at the heap. A look takes microseconds.
@@ -20,12 +22,7 @@ func Run(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	h, kept := look(), uint64(0) // kept: free bytes that Go did not return the last time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wakeup.Next(ctx, tick.C) {
 		before := h
 		if h = look(); h.quietSince(before) && h.worthReturning(kept) {
 			debug.FreeOSMemory()

@@ -23,3 +23,24 @@ func Wait(ctx context.Context, limit time.Duration, c <-chan struct{}) {
 	case <-ctx.Done():
 	}
 }
+
+// Next waits until it has received from c. It reports false if ctx ends first.
+func Next[T any](ctx context.Context, c <-chan T) bool {
+	select {
+	case <-c:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Every calls f at once, and then at each interval until ctx ends. Calls do not overlap.
+func Every(ctx context.Context, interval time.Duration, f func()) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+
+	f()
+	for Next(ctx, ticker.C) {
+		f()
+	}
+}

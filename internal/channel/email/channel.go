@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
 	"herald/internal/notify"
@@ -99,13 +100,8 @@ func (c *Channel) SetTemplate(t *Template) { c.template.Store(t) }
 func (c *Channel) Run(ctx context.Context) {
 	sweep := time.NewTicker(idleTime)
 	defer sweep.Stop()
-	for {
-		select {
-		case <-sweep.C:
-			c.pool.closeIdle(idleTime)
-		case <-ctx.Done():
-			return
-		}
+	for wakeup.Next(ctx, sweep.C) {
+		c.pool.closeIdle(idleTime)
 	}
 }
 

@@ -95,10 +95,9 @@ func (s *Sender) rememberLogin(ctx context.Context, sub Subscription) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	if err := redisx.SetAndRenew(ctx, s.rdb, s.loginKey(sub.Login.Session), sub.ID(), s.o.Lifetime).Err(); err != nil {
-		return redisx.Unavailable("push subscription", err)
-	}
-	return nil
+	err := redisx.SetAndRenew(ctx, s.rdb, s.loginKey(sub.Login.Session), sub.ID(), s.o.Lifetime).Err()
+
+	return redisx.Wrap("push subscription", err)
 }
 
 // forgetLogin removes that record. One that a failure leaves names no user, and expires.

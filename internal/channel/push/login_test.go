@@ -63,7 +63,7 @@ func TestARenewalDuringALogoutStays(t *testing.T) {
 		subscribeWith(t, s, "42", b, Login{Session: "new"})
 		return sub.Login.Session == "old"
 	})
-	if list, _ := s.List(t.Context(), "42"); err != nil || len(list) != 1 || list[0].Login.Session != "new" {
+	if list, _ := s.subscriptions(t.Context(), "42"); err != nil || len(list) != 1 || list[0].Login.Session != "new" {
 		t.Errorf("%+v, %v", list, err)
 	}
 }
@@ -78,7 +78,7 @@ func TestARevocationThatIsOnlyHeardEndsItsSubscriptions(t *testing.T) {
 	t.Cleanup(running.Wait)
 	s.Revoked("42", []string{"a"})
 	await.True(t, "one subscription", func() bool {
-		list, _ := s.List(t.Context(), "42")
+		list, _ := s.subscriptions(t.Context(), "42")
 		return len(list) == 1 && list[0].ID() == kept.ID()
 	})
 }
@@ -125,7 +125,7 @@ func TestForeignSessionsAreLookedUpBeforeTheyExpire(t *testing.T) {
 	pass(3 * time.Hour)
 	expiries["slides, deleted"] = 0
 	pass(48 * time.Hour)
-	list, err := s.List(t.Context(), "42")
+	list, err := s.subscriptions(t.Context(), "42")
 	var left []string
 	for _, sub := range list {
 		left = append(left, sub.Login.Key)
@@ -150,7 +150,7 @@ func TestForeignSessionsExpireByTheirOwnClock(t *testing.T) {
 		})
 		subscribeWith(t, s, "42", pushtest.Start(t).Subscribe(), Login{Session: "s", Key: "s", Until: until.UnixMilli()})
 
-		list, err := s.List(t.Context(), "42")
+		list, err := s.subscriptions(t.Context(), "42")
 		if err != nil || (len(list) == 1) != stays {
 			t.Errorf("with a clock %v ahead, %d subscriptions are left, %v", ahead, len(list), err)
 		}

@@ -88,9 +88,7 @@ func New(rdb redisx.Commands, dial func(ctx context.Context, network, address st
 	if o.Hosts == nil {
 		o.Hosts, _ = ParseHosts(defaultHosts)
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Sender{rdb: rdb, o: o, name: "push", revoked: make(chan revocation, maxRevocations), lost: make(chan struct{}, 1), http: &http.Client{
 		Timeout: o.Timeout, Transport: fetch.Transport(dial),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

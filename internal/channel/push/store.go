@@ -146,12 +146,6 @@ func (s *Sender) Browsers(ctx context.Context, userID string) (int, error) {
 	return len(list), err
 }
 
-// List returns the subscriptions that Send would send to, the newest first. It fails with
-// redisx.ErrUnavailable.
-func (s *Sender) List(ctx context.Context, userID string) ([]Subscription, error) {
-	return s.subscriptions(ctx, userID)
-}
-
 func (s *Sender) subscriptions(ctx context.Context, userID string) ([]Subscription, error) {
 	list, err := s.ListAll(ctx, userID)
 	return slices.DeleteFunc(list, func(sub Subscription) bool { return sub.Suspended }), err

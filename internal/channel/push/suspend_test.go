@@ -18,7 +18,7 @@ func TestASuspendedSubscriptionGetsNothingUntilItIsRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	subscribeWith(t, s, "ann", service.Subscribe(), Login{Session: "phone"})
-	if list, _ := s.List(ctx, "ann"); len(list) != 1 || list[0].Login.Session != "phone" {
+	if list, _ := s.subscriptions(ctx, "ann"); len(list) != 1 || list[0].Login.Session != "phone" {
 		t.Errorf("messages go to %+v", list)
 	}
 	if !rdb.HExists(ctx, s.subscriptionsKey("ann"), sub.ID()).Val() {

@@ -137,9 +137,7 @@ func New(rdb redisx.Commands, o Options) *Sender {
 	if len(o.Events) == 0 {
 		o.Events = []string{Unacked}
 	}
-	if o.Outbox.Log == nil {
-		o.Outbox.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Outbox.Log = cmp.Or(o.Outbox.Log, slog.New(slog.DiscardHandler))
 	if o.Tried == nil {
 		o.Tried = func(context.Context, Attempt) {}
 	}

@@ -13,6 +13,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -198,9 +199,7 @@ func New(rdb redisx.Commands, name string, send Send, o Options) *Outbox {
 	setDefault(&o.Concurrent, 128)
 	setDefault(&o.Budget, 400*time.Millisecond)
 	setDefault(&o.Lease, max(2*time.Second, 5*o.Budget))
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.OnGiveUp == nil {
 		o.OnGiveUp = func(Item, error) {}
 	}
@@ -323,10 +322,8 @@ func (b *Outbox) forget(ctx context.Context, userID string, fields ...string) er
 	if err == nil { // until then, fulfil can list them again
 		err = b.unlist(ctx, userID, fields)
 	}
-	if err != nil {
-		return redisx.Unavailable("forget items", err)
-	}
-	return nil
+
+	return redisx.Wrap("forget items", err)
 }
 
 // unlist removes items of a user from the list of all, and from the index of sources.

@@ -15,13 +15,7 @@ func (b *Outbox) Resume() { wakeup.Send(b.resumed) }
 
 // resumeOnRequest does the work of Resume until ctx ends.
 func (b *Outbox) resumeOnRequest(ctx context.Context) {
-	for {
-		select {
-		case <-b.resumed:
-		case <-ctx.Done():
-			return
-		}
-
+	for wakeup.Next(ctx, b.resumed) {
 		_ = b.runner.Persist(ctx, func() error { return b.endPause(ctx) }) // it fails only if ctx ends
 		b.o.OnPauseChange()
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"hash/fnv"
 	"math/rand/v2"
@@ -60,9 +61,7 @@ func (b *Outbox) lease(ctx context.Context, shard, limit int) (due.Leases, error
 		return due.ParseLeases(claimScript.Run(ctx, b.rdb, []string{b.dueKey(shard)}, length, limit).StringSlice())
 	}
 
-	if r.lastSource == "" {
-		r.lastSource = "-1"
-	}
+	r.lastSource = cmp.Or(r.lastSource, "-1")
 
 	reply, err := b.runInShard(ctx, turnsScript, shard, length, limit, r.lastSource, rand.Int32()).StringSlice()
 	if err == nil {

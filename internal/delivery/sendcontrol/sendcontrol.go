@@ -223,11 +223,9 @@ func (s *Store) storePause(ctx context.Context, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), value).Err(); err != nil {
-		return redisx.Unavailable("store the pause", err)
-	}
+	err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), value).Err()
 
-	return nil
+	return redisx.Wrap("store the pause", err)
 }
 
 // Discard stores a discard, and returns the end of its period in Unix ms. If d.Before is 0 or in the future, the period

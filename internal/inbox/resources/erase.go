@@ -98,11 +98,9 @@ func (s *Store) sweepUser(ctx context.Context, key string, names []string, ended
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	if err := redisx.RemoveUpTo(ctx, s.rdb, key, ended, names...); err != nil {
-		return redisx.Unavailable("sweep resources", err)
-	}
+	err = redisx.RemoveUpTo(ctx, s.rdb, key, ended, names...)
 
-	return nil
+	return redisx.Wrap("sweep resources", err)
 }
 
 // namesUpTo reads the users' lists with the given keys. From each, it returns the names of up to resourcesAtOnce

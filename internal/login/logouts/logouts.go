@@ -120,9 +120,6 @@ func (s *Store) Announce(ctx context.Context, l Logout) error {
 	defer cancel()
 
 	err := s.rdb.Publish(ctx, s.keys.Channel(Channel), l.String()).Err()
-	if err != nil {
-		return redisx.Unavailable("announce a logout", err)
-	}
 
-	return nil
+	return redisx.Wrap("announce a logout", err)
 }

@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/hex"
@@ -74,9 +75,7 @@ func rejected(contentType string, response []byte) error {
 		_ = json.Unmarshal(response, &r) // any other body rejects nothing
 		spans, why = r.PartialSuccess.RejectedSpans.String(), r.PartialSuccess.ErrorMessage
 	}
-	if spans == "" {
-		spans = "0"
-	}
+	spans = cmp.Or(spans, "0")
 	if spans == "0" && why == "" {
 		return nil
 	}

@@ -282,9 +282,6 @@ func (r *Repair) send(ctx context.Context, queue func(context.Context, redisx.Pi
 	queue(ctx, pipe)
 
 	_, err := pipe.Exec(ctx)
-	if err != nil {
-		return redisx.Unavailable("repair keys", err)
-	}
 
-	return nil
+	return redisx.Wrap("repair keys", err)
 }

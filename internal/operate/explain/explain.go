@@ -34,8 +34,6 @@ import (
 
 // Deps are what an Explainer asks. Those marked optional may be nil.
 type Deps struct {
-	Retention string // of the logs, in words; default: that of Broker's inboxes
-
 	Broker   *broker.Broker
 	Schedule *schedule.Scheduler
 	Hub      *hub.Hub

@@ -405,10 +405,9 @@ func (j *Journal) withdraw(ctx context.Context, key string, lines []any) {
 func (j *Journal) Erase(ctx context.Context, userID string) error {
 	ctx, cancel := context.WithTimeout(ctx, j.budget)
 	defer cancel()
-	if err := cmp.Or(j.rdb.Del(ctx, j.key(userID)).Err(), j.eraseFailures(ctx, userID)); err != nil {
-		return redisx.Unavailable("erase a journal", err)
-	}
-	return nil
+	err := cmp.Or(j.rdb.Del(ctx, j.key(userID)).Err(), j.eraseFailures(ctx, userID))
+
+	return redisx.Wrap("erase a journal", err)
 }
 
 // Kept is history.Log.Kept.

@@ -13,7 +13,7 @@ import (
 
 // retention returns a phrase that says how long notifications are kept, for use in a sentence.
 func (e *Explainer) retention() string {
-	return "the retention of " + cmp.Or(e.Retention, duration.Spell(e.Broker.Boxes().Retention())) + " (HERALD_LOG_RETENTION)"
+	return "the retention of " + duration.Spell(e.Broker.Boxes().Retention()) + " (HERALD_LOG_RETENTION)"
 }
 
 // emptyNote returns a text that says why a user's timeline may be empty. The text always says that old notifications

@@ -38,9 +38,6 @@ func (j *Journal) Evict(ctx context.Context, userID string, before int64) error 
 	defer cancel()
 
 	err := trimScript.Run(ctx, j.rdb, []string{j.key(userID)}, j.life().Milliseconds(), journalLength, before).Err()
-	if err != nil {
-		return redisx.Unavailable("trim a journal", err)
-	}
 
-	return nil
+	return redisx.Wrap("trim a journal", err)
 }

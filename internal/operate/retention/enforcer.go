@@ -158,9 +158,7 @@ func (k *Enforcer) apply(stored Policy) {
 
 // Run polls until ctx ends. It also runs the current Extender, and restarts it when the policy changes.
 func (k *Enforcer) Run(ctx context.Context) {
-	select {
-	case <-k.adopted:
-	case <-ctx.Done():
+	if !wakeup.Next(ctx, k.adopted) {
 		return
 	}
 

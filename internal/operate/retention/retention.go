@@ -87,9 +87,7 @@ func New(rdb redisx.Commands, o Options) *Extender {
 	if o.Settle <= 0 {
 		o.Settle = 10 * time.Minute
 	}
-	if o.Inbox.Log == nil {
-		o.Inbox.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Inbox.Log = cmp.Or(o.Inbox.Log, slog.New(slog.DiscardHandler))
 	s := o.Inbox.Settings()
 
 	return &Extender{

@@ -82,10 +82,7 @@ func (b *Broadcasts) unlistBadge(ctx context.Context, userID string) error {
 		})
 	}
 
-	if err != nil {
-		return redisx.Unavailable("erase broadcasts", err)
-	}
-	return nil
+	return redisx.Wrap("erase broadcasts", err)
 }
 
 // reportRecalls passes the users on the badge lists of recalled announcements to Options.Recalled. Every node does

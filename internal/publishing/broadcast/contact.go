@@ -211,8 +211,7 @@ func (b *Broadcasts) noteRevisions(ctx context.Context, list []revision) error {
 		cmds[2*i] = p.ZAdd(ctx, keys[i], redis.Z{Score: float64(c.id), Member: c.of.id + "." + strconv.FormatInt(c.of.rev, 10)})
 		cmds[2*i+1] = redisx.Renew(ctx, p, keys[i], b.retention()+time.Hour)
 	})
-	if err := redisx.Insist(ctx, b.rdb, cmds...); err != nil {
-		return redisx.Unavailable("note an announcement's revision", err)
-	}
-	return nil
+	err := redisx.Insist(ctx, b.rdb, cmds...)
+
+	return redisx.Wrap("note an announcement's revision", err)
 }

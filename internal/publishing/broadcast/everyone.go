@@ -121,12 +121,7 @@ func (b *Broadcasts) Contact(ctx context.Context, userIDs ...string) {
 
 // serveConnected serves all connected users after each change, until ctx ends.
 func (b *Broadcasts) serveConnected(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-b.live.wake:
-		}
+	for wakeup.Next(ctx, b.live.wake) {
 		err := b.refresh(ctx)
 		if err == nil && len(b.current()) > 0 {
 			b.eachConnected(func(users []string) bool {

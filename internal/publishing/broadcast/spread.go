@@ -148,11 +148,9 @@ func (b *Broadcasts) planMoves(ctx context.Context, ids []string, at int64, repl
 		redisx.Renew(ctx, p, b.leavingKey(), b.retention()+time.Hour)
 		return nil
 	})
-	if err := redisx.Insist(ctx, b.rdb, cmds...); err != nil {
-		return redisx.Unavailable("spread broadcasts", err)
-	}
+	err := redisx.Insist(ctx, b.rdb, cmds...)
 
-	return nil
+	return redisx.Wrap("spread broadcasts", err)
 }
 
 // moveDue moves a batch of the due broadcasts in leavingKey, and reports whether more are due. A broadcast whose move

@@ -19,6 +19,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -121,24 +122,16 @@ type Broker struct {
 // New returns a broker on rdb, which must never retry (MaxRetries -1) and must respect
 // contexts' deadlines (ContextTimeoutEnabled); see redisx.Configure and redisx.NewCluster.
 func New(rdb redisx.Commands, o Options) *Broker {
-	if o.Budget == 0 {
-		o.Budget = 400 * time.Millisecond
-	}
-	if o.IdempotencyTTL == 0 {
-		o.IdempotencyTTL = defaultIdempotencyTTL
-	}
-	if o.WaitTimeout == 0 {
-		o.WaitTimeout = 250 * time.Millisecond
-	}
+	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
+	o.IdempotencyTTL = cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL)
+	o.WaitTimeout = cmp.Or(o.WaitTimeout, 250*time.Millisecond)
 	if o.IsHere == nil {
 		o.IsHere = func(string) bool { return false }
 	}
 	if o.Planned == nil {
 		o.Planned = func() {}
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	b := &Broker{rdb: rdb, o: o, fallbacks: Fallbacks(o.Keys), keys: inbox.Keys{Keyspace: o.Keys}}
 	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys, Log: o.Log})
 	b.preferences = recipients.NewStore(rdb, o.Keys, o.Budget)

@@ -89,9 +89,7 @@ func (b *Broker) adopt(ctx context.Context, idem Idempotency, whole record, user
 		return nil
 	})
 	// Insist writes even when Redis is out of memory, because a retried request must still get its original response.
-	if err := redisx.Insist(ctx, b.rdb, cmds...); err != nil {
-		return redisx.Unavailable("publish", err)
-	}
+	err = redisx.Insist(ctx, b.rdb, cmds...)
 
-	return nil
+	return redisx.Wrap("publish", err)
 }

@@ -295,12 +295,7 @@ func (r *Repairer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	slots := make(chan struct{}, repairers)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-r.wake:
-		}
+	for wakeup.Next(ctx, r.wake) {
 		r.checkSuspects(ctx)
 		r.compareAgain(ctx)
 		for {

@@ -40,10 +40,8 @@ func (s *Scheduler) Erase(ctx context.Context, userID string, answerWithout func
 	for i := 0; err == nil && i < len(records); i++ {
 		err = s.eraseFrom(ctx, key, records[i], userID, answerWithout)
 	}
-	if err != nil {
-		return redisx.Unavailable("erase a user from the records of requests", err)
-	}
-	return nil
+
+	return redisx.Wrap("erase a user from the records of requests", err)
 }
 
 func (s *Scheduler) records(ctx context.Context, key string) ([]string, error) {

@@ -19,6 +19,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,24 +108,14 @@ type Scheduler struct {
 // deliver. rdb must not retry (MaxRetries -1) and must obey contexts
 // (ContextTimeoutEnabled).
 func New(rdb redisx.Commands, node string, deliver Deliver, o Options) *Scheduler {
-	if o.MaxPerUser == 0 {
-		o.MaxPerUser = 1000
-	}
-	if o.Budget == 0 {
-		o.Budget = 400 * time.Millisecond
-	}
-	if o.Lease == 0 {
-		o.Lease = 3 * time.Second
-	}
+	o.MaxPerUser = cmp.Or(o.MaxPerUser, 1000)
+	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
+	o.Lease = cmp.Or(o.Lease, 3*time.Second)
 	if o.Replicas == nil {
 		o.Replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{})
 	}
-	if o.RecordLife == 0 {
-		o.RecordLife = 24 * time.Hour
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.RecordLife = cmp.Or(o.RecordLife, 24*time.Hour)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Added == nil {
 		o.Added = func() {}
 	}

@@ -103,11 +103,8 @@ func (k *Keys) ForgetDated(ctx context.Context, rdb redisx.Commands, userID stri
 
 		return err
 	})
-	if err != nil {
-		return redisx.Unavailable("forget what is due", err)
-	}
 
-	return nil
+	return redisx.Wrap("forget what is due", err)
 }
 
 // remove removes entries from a due zset and its index, and returns how many were there.

@@ -54,10 +54,8 @@ func (q *Queue) ForgetWithin(ctx context.Context, userID string, spans []Span) e
 	err := q.keys.forShardsOf(ctx, q.rdb, userID, func(shard int) error {
 		return q.forget(ctx, shard, redisx.Escape(userID), spans)
 	})
-	if err != nil {
-		return redisx.Unavailable("forget what is due", err)
-	}
-	return nil
+
+	return redisx.Wrap("forget what is due", err)
 }
 
 // forget reads the due zset again whenever an entry may have moved meanwhile: out of a list, or because

@@ -140,9 +140,7 @@ func (x *Index) writeState(ctx context.Context, key string, queue func(redisx.Pi
 	redisx.Renew(ctx, p, key, stateLife)
 	cmds, _ := p.Exec(ctx) // Insist returns the error
 
-	if err := redisx.Insist(ctx, x.rdb, cmds...); err != nil {
-		return redisx.Unavailable("record a scan of the contacts", err)
-	}
+	err := redisx.Insist(ctx, x.rdb, cmds...)
 
-	return nil
+	return redisx.Wrap("record a scan of the contacts", err)
 }

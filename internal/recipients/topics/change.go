@@ -170,10 +170,9 @@ func (s *Store) reindex(ctx context.Context, list []Membership) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
-	if err := redisx.Insist(ctx, s.rdb, cmds...); err != nil {
-		return redisx.Unavailable("add to users' topics", err)
-	}
-	return nil
+	err = redisx.Insist(ctx, s.rdb, cmds...)
+
+	return redisx.Wrap("add to users' topics", err)
 }
 
 // unindex clears some indexes of users who have left their topics.

@@ -13,14 +13,17 @@
 package janitor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -83,9 +86,7 @@ func (o Options) withDefaults() Options {
 	if o.Budget <= 0 {
 		o.Budget = 400 * time.Millisecond
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Yield == nil {
 		o.Yield = func(context.Context) error { return nil }
 	}
@@ -101,18 +102,11 @@ func New(rdb redisx.Commands, perDay OncePerDay, chores []Chore, o Options) *Jan
 // Run runs the chores once a day after Options.At, until ctx ends. It retries every
 // Options.Check until one node has succeeded, also while Redis is down.
 func (j *Janitor) Run(ctx context.Context) {
-	tick := time.NewTicker(j.o.Check)
-	defer tick.Stop()
-	for {
+	wakeup.Every(ctx, j.o.Check, func() {
 		if Due(time.Now(), j.o.At) {
 			j.try(ctx)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	})
 }
 
 // Due reports whether now is past the time of day at, UTC. This node's clock only decides
@@ -242,8 +236,6 @@ func (j *Janitor) Stats() Stats {
 	defer j.mu.Unlock()
 	s := j.stats
 	s.Removed = make(map[string]uint64, len(j.stats.Removed))
-	for kind, n := range j.stats.Removed {
-		s.Removed[kind] = n
-	}
+	maps.Copy(s.Removed, j.stats.Removed)
 	return s
 }

@@ -77,7 +77,7 @@ func (m *Membership) introduce(ctx context.Context, last *introduction) error {
 		return nil
 	})
 	if err := redisx.Insist(ctx, m.rdb, cmds...); err != nil {
-		return failure("describe this node", err)
+		return redisx.Wrap("describe this node", err)
 	}
 
 	*last = introduction{name, shared, about, time.Now()}
@@ -106,7 +106,7 @@ func (m *Membership) bury(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return failure("note a node's death", m.set(ctx, m.aboutKey(), name, text))
+	return redisx.Wrap("note a node's death", m.set(ctx, m.aboutKey(), name, text))
 }
 
 // Lost returns the nodes that died in the last hour, the last one first. It has neither those that

@@ -251,10 +251,9 @@ func (m *Membership) publishQuestion(ctx context.Context, q question) error {
 func (m *Membership) publish(ctx context.Context, channel string, words ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
-	if err := m.rdb.Publish(ctx, channel, strings.Join(words, " ")).Err(); err != nil {
-		return redisx.Unavailable("ask the nodes", err)
-	}
-	return nil
+	err := m.rdb.Publish(ctx, channel, strings.Join(words, " ")).Err()
+
+	return redisx.Wrap("ask the nodes", err)
 }
 
 // hearQuestion handles a message to askChannel. While this node has too many questions, it ignores

@@ -15,6 +15,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -105,9 +106,7 @@ func New(rdb redisx.Commands, node string, o Options) *Membership {
 	if o.Patience <= 0 {
 		o.Patience = time.Second
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Signalled == nil {
 		o.Signalled = func() {}
 	}
@@ -310,7 +309,7 @@ func (m *Membership) Leftovers() (dead []string) {
 func (m *Membership) Condemn(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
-	return failure("mark a dead node", m.set(ctx, m.nodesKey(), name, deadMark))
+	return redisx.Wrap("mark a dead node", m.set(ctx, m.nodesKey(), name, deadMark))
 }
 
 // Forget removes a dead node, of which nothing is left.
@@ -321,7 +320,7 @@ func (m *Membership) Forget(ctx context.Context, name string) error {
 		return err
 	}
 	if err := m.rdb.HDel(ctx, m.nodesKey(), name).Err(); err != nil {
-		return failure("forget a dead node", err)
+		return redisx.Wrap("forget a dead node", err)
 	}
 
 	// Otherwise it stays among the Leftovers until the next heartbeat, and Condemn writes it back.
@@ -337,19 +336,12 @@ func (m *Membership) All(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.o.Budget)
 	defer cancel()
 	names, err := m.rdb.HKeys(ctx, m.nodesKey()).Result()
-	return names, failure("read the nodes", err)
+	return names, redisx.Wrap("read the nodes", err)
 }
 
 // set writes a field, also in a full Redis: erasing a user needs to know which nodes are alive.
 func (m *Membership) set(ctx context.Context, key, field string, value any) error {
 	return redisx.Insist(ctx, m.rdb, m.rdb.HSet(ctx, key, field, value))
-}
-
-func failure(operation string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return redisx.Unavailable(operation, err)
 }
 
 // Signal makes Options.Signalled be called on every node, within about the time between two

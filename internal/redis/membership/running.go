@@ -57,7 +57,7 @@ func (m *Membership) heartbeats(ctx context.Context) (map[string]string, error) 
 	defer cancel()
 
 	counts, err := m.rdb.HGetAll(ctx, m.nodesKey()).Result()
-	return counts, failure("read the nodes", err)
+	return counts, redisx.Wrap("read the nodes", err)
 }
 
 // describe returns the About record of each node. If a node has stored none, its name is used as its host.

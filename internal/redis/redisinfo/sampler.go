@@ -1,6 +1,7 @@
 package redisinfo
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"math/rand/v2"
@@ -81,9 +82,7 @@ func NewSampler(rdb redisx.Commands, o Options) *Sampler {
 	if o.Budget <= 0 {
 		o.Budget = 300 * time.Millisecond
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return &Sampler{rdb: rdb, o: o, alarms: map[string]*alarm{}, slow: map[string]*slowSeen{}, status: Status{Embedded: o.Embedded}}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/clusterslots"
 )
 
@@ -169,10 +170,6 @@ func firstError(cmds []redis.Cmder) error {
 func Sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+
+	return wakeup.Next(ctx, t.C)
 }

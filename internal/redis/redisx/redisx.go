@@ -34,6 +34,15 @@ func Unavailable(operation string, err error) error {
 	return fmt.Errorf("%s: %w: %w", operation, ErrUnavailable, err)
 }
 
+// Wrap is like Unavailable, but returns nil if err is nil.
+func Wrap(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+
+	return Unavailable(operation, err)
+}
+
 // dialFactor is how many round trips a new connection may take, while a call takes one: TCP's,
 // up to two of TLS, and two of the log-in.
 const dialFactor = 5

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -164,9 +165,7 @@ func address(text, port string) (string, error) {
 	} else if strings.ContainsAny(host, ":[] #\\") {
 		return "", errors.New("the name of the host is not valid; an IPv6 address needs brackets, as in [::1]:6379")
 	}
-	if host == "" {
-		host = "localhost"
-	}
+	host = cmp.Or(host, "localhost")
 	return net.JoinHostPort(host, port), nil
 }
 
@@ -194,8 +193,6 @@ func (t *Topology) setPath(path string) error {
 	if err != nil || len(parts) > 1 {
 		return errors.New("the database must be a number, as in redis://host:6379/1")
 	}
-	if t.DB == 0 {
-		t.DB = int(db)
-	}
+	t.DB = cmp.Or(t.DB, int(db))
 	return nil
 }

@@ -22,6 +22,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -151,9 +152,7 @@ const (
 // New returns a server that does not listen yet. It answers the dashboards of other nodes even if
 // it never does.
 func New(d Deps, o Options) *Admin {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 
 	a := &Admin{Deps: d, o: o, access: map[string]access{}, isFigure: map[string]bool{}, fromModule: map[string]bool{}}
 	a.ctx, a.cancel = context.WithCancel(context.Background())

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"herald/internal/base/wakeup"
 )
 
 // The history covers the five minutes of the dashboard's charts.
@@ -70,16 +72,9 @@ type history struct {
 
 // record takes a sample at once and then every sampleEvery, until ctx ends.
 func (h *history) record(ctx context.Context, take func() sample) {
-	tick := time.NewTicker(sampleEvery)
-	defer tick.Stop()
-	for {
+	wakeup.Every(ctx, sampleEvery, func() {
 		h.add(take())
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	})
 }
 
 func (h *history) add(s sample) {

@@ -24,10 +24,8 @@ func DataFiles(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration)
 		_ = pipe.Process(ctx, mark) // this only queues the command
 		_, _ = pipe.Exec(ctx)       // Insist returns the command's error
 
-		if err := redisx.Insist(ctx, rdb, mark); err != nil {
-			return redisx.Unavailable("mark an erasure", err)
-		}
+		err := redisx.Insist(ctx, rdb, mark)
 
-		return nil
+		return redisx.Wrap("mark an erasure", err)
 	}}
 }

@@ -20,9 +20,8 @@ func ConnectLimit(connects *limiter.Limiter, rdb redisx.Commands, timeout time.D
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		if err := rdb.Del(ctx, key).Err(); err != nil {
-			return redisx.Unavailable("erase", err)
-		}
-		return nil
+		err := rdb.Del(ctx, key).Err()
+
+		return redisx.Wrap("erase", err)
 	}}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -16,12 +17,7 @@ func (t *Tracker) check(ctx context.Context) {
 	tick := time.NewTicker(t.o.Check)
 	defer tick.Stop()
 	name, written, missing := t.nodes.Name(), time.Now(), ""
-	for n := 1; ; n++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for n := 1; wakeup.Next(ctx, tick.C); n++ {
 		lost := false
 		if n%sampleEvery == 0 && !t.o.Alone {
 			before := missing

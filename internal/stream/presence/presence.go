@@ -8,6 +8,7 @@
 package presence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -88,21 +89,11 @@ type Tracker struct {
 
 // New returns a tracker; Run must be called to write its counts. rdb must not retry.
 func New(rdb redisx.Commands, nodes Nodes, local Local, o Options) *Tracker {
-	if o.Lifetime == 0 {
-		o.Lifetime = 30 * 24 * time.Hour
-	}
-	if o.Check == 0 {
-		o.Check = time.Second
-	}
-	if o.Budget == 0 {
-		o.Budget = 400 * time.Millisecond
-	}
-	if o.Settle == 0 {
-		o.Settle = 5 * time.Second
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Lifetime = cmp.Or(o.Lifetime, 30*24*time.Hour)
+	o.Check = cmp.Or(o.Check, time.Second)
+	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
+	o.Settle = cmp.Or(o.Settle, 5*time.Second)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return &Tracker{rdb: rdb, nodes: nodes, local: local, o: o, changed: map[string]struct{}{}, wake: make(chan struct{}, 1)}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/redisx"
 )
 
@@ -58,12 +59,7 @@ func (r *reports) tick() map[string]struct{} {
 func (t *Tracker) report(ctx context.Context) {
 	tick := time.NewTicker(t.o.Settle)
 	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wakeup.Next(ctx, tick.C) {
 		var looks sync.WaitGroup
 		room := make(chan struct{}, reporters)
 		for userID := range t.reports.tick() {
@@ -141,10 +137,9 @@ func (t *Tracker) list(ctx context.Context, users []any) error {
 func (t *Tracker) ForgetReports(ctx context.Context, userID string) error {
 	ctx, cancel := context.WithTimeout(ctx, t.o.Budget)
 	defer cancel()
-	if err := errors.Join(t.rdb.Del(ctx, t.reportingKey(userID)).Err(), t.rdb.Del(ctx, t.reportedKey(userID)).Err()); err != nil {
-		return redisx.Unavailable("presence", err)
-	}
-	return nil
+	err := errors.Join(t.rdb.Del(ctx, t.reportingKey(userID)).Err(), t.rdb.Del(ctx, t.reportedKey(userID)).Err())
+
+	return redisx.Wrap("presence", err)
 }
 
 // leaveReports puts the users who are not reported into this node's set, whose members another

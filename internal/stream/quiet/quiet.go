@@ -63,12 +63,7 @@ func (w *Waker) Run(ctx context.Context) {
 			t.Stop()
 		}
 	}()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.work:
-		}
+	for wakeup.Next(ctx, w.work) {
 		for users := range slices.Chunk(w.take(), atOnce) {
 			w.check(ctx, users)
 			if !redisx.Sleep(ctx, pause) {

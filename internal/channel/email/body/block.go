@@ -2,6 +2,7 @@ package body
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"unicode/utf8"
 
@@ -67,9 +68,7 @@ func (b *block) normalize() (shows bool) {
 		childShows := child.normalize()
 		shows = shows || childShows
 
-		if b.dir == "" {
-			b.dir = child.dir
-		}
+		b.dir = cmp.Or(b.dir, child.dir)
 
 		return !childShows && !child.isCell() && child.tag != "tr" // keep an empty row, because a cell above may span it
 	})

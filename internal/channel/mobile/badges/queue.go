@@ -81,11 +81,8 @@ func (b *Badges) Check(ctx context.Context, userIDs []string) error {
 	err := due.ForEachShard(ctx, b.rdb, slices.Collect(maps.Keys(byShard)), b.dueKey, func(shard int) error {
 		return b.hasten(ctx, shard, byShard[shard])
 	})
-	if err != nil {
-		return redisx.Unavailable("plan checks of badges", err)
-	}
 
-	return nil
+	return redisx.Wrap("plan checks of badges", err)
 }
 
 func (b *Badges) hasten(ctx context.Context, shard int, users []any) error {
@@ -105,10 +102,8 @@ func (b *Badges) Forget(ctx context.Context, userID string) error {
 
 		return b.rdb.ZRem(ctx, b.dueKey(shard), redisx.Escape(userID)).Err()
 	})
-	if err != nil {
-		return redisx.Unavailable("forget a badge", err)
-	}
-	return nil
+
+	return redisx.Wrap("forget a badge", err)
 }
 
 // claim is a due.Claim.
