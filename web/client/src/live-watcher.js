@@ -46,6 +46,7 @@ export class Watcher {
   #recovery = /** @type {'renewing'|'lastTry'|undefined} */ (undefined);
   #grantEnd = 0; // Date.now()
   #renewAt = Infinity; // Date.now()
+  #mayRenew = false; // the one try after a denial waits for a connection
   #renewals = 0; // calls of `renew` that have not extended the grant
   #plans = 0; // grows with each change of #renewAt, so that a late `renew` changes nothing
 
@@ -77,7 +78,7 @@ export class Watcher {
   get wish() { return this.#wishId && this.#running ? {id: this.#wishId, about: this.#about, workspace: this.#workspace} : undefined; }
 
   /** The Date.now() at which `advance` has something to do. */
-  get dueAt() { return Math.min(this.#renewAt, this.#viewers ? this.#viewersAt : Infinity); }
+  get dueAt() { return Math.min(this.#mayRenew ? this.#renewAt : Infinity, this.#viewers ? this.#viewersAt : Infinity); }
 
   get #running() { return this.#tab.liveCalls.has(this.#call); }
 
@@ -95,10 +96,18 @@ export class Watcher {
     if (userId && userId !== this.#user) this.#stop();
     if (!this.#running) return;
 
+    // An outage may have made `renew` fail, or may outlast the new grant. So the next denial gets another try.
+    if (!watching && userId && this.#recovery === 'renewing') {
+      this.#recovery = undefined;
+      this.#wishId = Math.random();
+      this.#planRenewal(Infinity);
+    }
+
     if (!watching) this.#interrupt();
     if (!awake && this.#wishId) this.#planRenewal(Infinity); // the next answer says when the grant ends
 
-    if (awake && Date.now() >= this.#renewAt) this.#renew();
+    this.#mayRenew = this.#recovery ? watching : awake;
+    if (this.#mayRenew && Date.now() >= this.#renewAt) this.#renew();
     this.#tellViewers();
   }
 
@@ -147,8 +156,9 @@ export class Watcher {
     if (expiresIn !== undefined) this.#noteGrant(expiresIn);
     if (known && !recovered) return;
 
+    // Each handler gets its own copy, which it may change.
     this.#seq = seq;
-    this.#tell(this.#call[1], 'message' in frame ? {message: frame.message, seq, missed} : {seq, missed});
+    this.#tell(this.#call[1], JSON.parse(JSON.stringify({message: frame.message, seq, missed})));
   }
 
   /** @param {number} expiresIn ms */

@@ -3,6 +3,7 @@ import {backoff} from './live-watcher.js';
 
 const MAX_WATCHES = 50; // the gateway's limit for a connection
 const ANSWER_TIME = 5_000; // ms after which a `watch` without an answer is repeated, with backoff
+const PROMPT = 1_000; // ms; while a slower answer waited, an update may have come and expired
 
 /**
  * A watcher's need for a resource. The gateway is asked once for each new `id`, so that the watcher begins with the
@@ -30,11 +31,11 @@ const ANSWER_TIME = 5_000; // ms after which a `watch` without an answer is repe
  * @property {string} [workspace]
  * @property {number[]} answered the IDs of the wishes that have got their answer
  * @property {number[]} [asked] the IDs for which an answer is under way
+ * @property {number} askedAt Date.now() of the first attempt
  * @property {number} attempts to get that answer
  * @property {number} retryAt Date.now()
  * @property {number} [seq] of the last frame
  * @property {boolean} [denied] the gateway has ended the watch
- * @property {import('./types.js').Viewers} [viewers]
  * @property {number} [digest] of the viewers, on polls
  */
 
@@ -102,26 +103,25 @@ export class Watches {
 
     const {about, workspace} = watch;
     if (frame.type === 'viewers') {
-      watch.viewers = {count: frame.count, users: frame.users ?? []};
       watch.digest = frame.digest;
-      this.#publish({about, workspace, viewers: watch.viewers});
+      this.#publish({about, workspace, viewers: {count: frame.count, users: frame.users ?? []}});
       return;
     }
 
     const answers = frame.denied || frame.expiresIn !== undefined ? watch.asked : undefined;
-    const repeated = answers && frame.seq === watch.seq;
+    const repeated = answers && frame.seq === watch.seq && Date.now() < watch.askedAt + PROMPT;
     watch.seq = frame.seq;
     watch.denied = frame.denied;
-    if (frame.denied) watch.viewers = watch.digest = undefined;
 
     if (answers) {
       watch.answered = answers;
       watch.asked = undefined;
       watch.attempts = 0;
+      watch.digest = undefined; // the viewers follow each answer, if the grant still has them
       this.#changed(); // more wishes may have come meanwhile
     }
 
-    this.#publish({about, workspace, frame, answers, repeated, viewers: answers && watch.viewers});
+    this.#publish({about, workspace, frame, answers, repeated});
   }
 
   /**
@@ -138,7 +138,7 @@ export class Watches {
       if (this.#watches.has(keyOf(wish))) continue;
 
       if (this.#watches.size < MAX_WATCHES) {
-        this.#watches.set(keyOf(wish), {about, workspace, answered: [], attempts: 0, retryAt: 0});
+        this.#watches.set(keyOf(wish), {about, workspace, answered: [], askedAt: 0, attempts: 0, retryAt: 0});
         continue;
       }
 
@@ -158,6 +158,7 @@ export class Watches {
     watch.answered = watch.answered.filter((id) => ids.includes(id));
     if (watch.answered.length === ids.length || (watch.asked && Date.now() < watch.retryAt)) return;
 
+    if (!watch.asked) watch.askedAt = Date.now();
     watch.asked = ids;
     watch.denied = false;
     watch.retryAt = Date.now() + ANSWER_TIME + backoff(watch.attempts++);

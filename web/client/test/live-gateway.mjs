@@ -6,6 +6,7 @@ const REFUSAL = 10_000; // ms after a denial in which grants are refused
 export class LiveResources {
   frames = []; // each `watch` and `unwatch` that a WebSocket has sent
   #resources = new Map(); // by [about, workspace]
+  #waiting; // frames, while Redis is down
 
   constructor(gateway) {
     this.gateway = gateway;
@@ -43,9 +44,20 @@ export class LiveResources {
 
   deny(about) { this.#end(Object.assign(this.#get(about), {until: 0, refusedUntil: this.clock.now + REFUSAL})); }
 
+  /** Without `users`, the grant no longer has `viewers`. */
   viewers(about, users) {
     const resource = this.#get(about);
-    for (const connection of this.#watchers(resource)) connection.say({type: 'viewers', ...resource.name, count: users.length, users});
+    resource.viewers = users && {type: 'viewers', ...resource.name, count: users.length, users};
+    if (users) for (const connection of this.#watchers(resource)) connection.say(resource.viewers);
+  }
+
+  /** Until the returned function is called, a `watch` on a WebSocket waits. */
+  stopRedis() {
+    const waiting = this.#waiting = [];
+    return () => {
+      this.#waiting = undefined;
+      for (const [connection, frame] of waiting) this.receive(connection, frame);
+    };
   }
 
   #end(resource) {
@@ -59,19 +71,21 @@ export class LiveResources {
 
   /** Takes a frame from a WebSocket. */
   receive(connection, frame) {
+    if (this.#waiting?.push([connection, frame])) return;
+
     this.frames.push(frame);
     if (frame.type === 'unwatch') this.#get(frame.about, frame.workspace).watchers.delete(connection);
-    else connection.say(this.watch(connection, frame));
+    else for (const answer of [this.watch(connection, frame)].flat()) connection.say(answer);
   }
 
-  /** Returns the frame that answers a watch, if there is one. */
+  /** Returns the frame or frames that answer a watch, if there are any. */
   watch(connection, {about, workspace, seq, answered}) {
     const resource = this.#get(about, workspace);
     if (resource.until <= this.clock.now) return this.#denial(resource);
 
     resource.watchers.add(connection);
     if ([...this.#resources.values()].filter(({watchers}) => watchers.has(connection)).length > LIMIT) throw new Error('too many watches');
-    if (!answered) return {...this.#frame(resource), expiresIn: resource.until - this.clock.now};
+    if (!answered) return [{...this.#frame(resource), expiresIn: resource.until - this.clock.now}].concat(resource.viewers ?? []);
 
     return seq === resource.seq ? undefined : this.#frame(resource);
   }

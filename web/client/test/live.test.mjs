@@ -371,6 +371,75 @@ live('viewers are reported at most once a second, and to a late watcher', async 
   assert.deepEqual([early.viewers, late.viewers], [['a', 'b'], ['b']]);
 });
 
+onEachTransport('a late watcher gets no viewers once the grant has lost them', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  const early = watch(tab, 't');
+  await pass(1_000);
+  resources.viewers('t', ['a']);
+  await pass(1_000);
+
+  resources.viewers('t');
+  const late = watch(tab, 't');
+  await pass(3_000);
+  assert.deepEqual([early.viewers, late.calls, late.viewers], [['a'], ['undefined!'], []]);
+});
+
+live('seq 0 proves nothing if the answer had to wait for Redis', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  const early = watch(tab, 't');
+  await pass(1_000);
+
+  const startRedis = resources.stopRedis();
+  watch(tab, 't');
+  resources.update('t', 'a', {lost: true});
+  await pass(3_000);
+  resources.expire('t');
+  startRedis();
+  await pass(1_000);
+  assert.deepEqual(early.calls, ['undefined!', 'undefined!']);
+});
+
+onEachTransport('an outage does not use up the try after a denial', async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  const renew = (about) => () => {
+    if (gateway.status) throw new Error('the gateway is down');
+    resources.allow(about);
+  };
+  for (const about of ['ended', 'withdrawn']) resources.update(about, 'a');
+  resources.allow('withdrawn');
+  const withdrawn = watch(tab, 'withdrawn', {renew: renew('withdrawn')});
+  await pass(1_000);
+  resources.deny('withdrawn');
+  await pass(1_000);
+
+  const failing = mock.fn(renew('ended'));
+  failing.mock.mockImplementationOnce(() => {
+    gateway.status = 503;
+    gateway.close();
+    return new Promise((_, reject) => tab.env.setTimeout(reject, 1_000));
+  });
+  const ended = watch(tab, 'ended', {renew: failing});
+  await pass(20_000);
+  gateway.status = 0;
+  await pass(60_000);
+
+  assert.deepEqual([ended.calls, ended.denials.length], [['a!'], 0]);
+  assert.deepEqual([withdrawn.calls, withdrawn.denials.length], [['a!', 'a!'], 1]);
+});
+
+live('a handler that changes its message disturbs no one else', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  resources.update('t', ['a', 'b']);
+  tab.client.live('t', ({message}) => message.pop());
+  const seen = watch(tab, 't');
+
+  await pass(1_000);
+  assert.deepEqual(seen.calls, ['a,b!']);
+});
+
 live('a handler that throws or stops another disturbs no one else', async ({resources, pass, connect}) => {
   const tab = await connect();
   resources.allow('t');

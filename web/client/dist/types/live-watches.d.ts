@@ -36,6 +36,10 @@ export type Watch = {
      */
     asked?: number[];
     /**
+     * Date.now() of the first attempt
+     */
+    askedAt: number;
+    /**
      * to get that answer
      */
     attempts: number;
@@ -51,7 +55,6 @@ export type Watch = {
      * the gateway has ended the watch
      */
     denied?: boolean;
-    viewers?: import('./types.js').Viewers;
     /**
      * of the viewers, on polls
      */
