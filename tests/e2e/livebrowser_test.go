@@ -239,7 +239,12 @@ func TestIntegrationUseLive(t *testing.T) {
 	p.run(fmt.Sprintf(`herald.close(); void import("/hooks.js").then((r) => {
 		function App({about}) {
 			window.herald = r.useHerald(%q, {token: %q});
-			const {message, viewers, denied} = r.useLive(herald, about, {onUpdate: ({missed}) => calls.push(missed)});
+			const {message, missed, viewers, denied} = r.useLive(herald, about, {
+				onUpdate: ({missed}) => calls.push(missed),
+				denied: () => { window.toldDenied = true; },
+				viewers: ({count}) => { window.toldViewers = count; },
+			});
+			window.renderedMissed = missed;
 			return [message, viewers?.users, denied].join();
 		}
 		const root = r.createRoot(document.querySelector("main"));
@@ -247,10 +252,11 @@ func TestIntegrationUseLive(t *testing.T) {
 		render("one");
 	})`, s.g.URL, gatewaytest.UserToken("alice")))
 	shows("one,alice,false")
+	p.await("missed and the viewers", `window.renderedMissed === true && window.toldViewers === 1`)
 
 	s.post("/live", `{"about":"one","message":"new"}`)
 	shows("new,alice,false")
-	p.await("both updates", liveCalls("true false"))
+	p.await("both updates", liveCalls("true false")+` && window.renderedMissed === false`)
 
 	p.run(`herald.logout()`)
 	shows(",,false")
@@ -263,6 +269,7 @@ func TestIntegrationUseLive(t *testing.T) {
 
 	s.post("/live/access", `{"about":"two","deny":["alice"]}`)
 	shows(",,true")
+	p.await("the denial", `window.toldDenied === true`)
 }
 
 func TestIntegrationEphemeralDataIsNotToasted(t *testing.T) {

@@ -233,12 +233,12 @@ export function useViewing(herald, about, {workspace} = {}) {
 
 /**
  * @template [Value=any]
- * @typedef {{message?: Value, seq?: number, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
+ * @typedef {{message?: Value, seq?: number, missed?: boolean, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
  */
 
 /**
  * @template [Value=any]
- * @typedef {Pick<import('herald-client').LiveOptions, 'workspace'|'since'|'renew'> & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} UseLiveOptions
+ * @typedef {import('herald-client').LiveOptions & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} UseLiveOptions
  */
 
 const notWatched = /** @type {LiveState} */ ({denied: false});
@@ -250,17 +250,18 @@ const notWatched = /** @type {LiveState} */ ({denied: false});
  *
  * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
  *   have through `since`, and after a denial or a logout.
+ * - `missed`: Whether an update may have been skipped since the one that your component last rendered.
  * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
  * - `denied`: Whether the user has no access, or the resource can't be watched.
  * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
  *
- * React may render only the last of several updates. To handle each one, or to learn of skipped ones, use `onUpdate`.
+ * React may render only the last of several updates. To handle each one, use `onUpdate`.
  *
  * @template [Value=any]
  * @param {Herald|undefined} herald The client from `useHerald`.
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
- * @param {UseLiveOptions<Value>} [options] `workspace`, `since` and `renew` are the same as in `LiveOptions`. The
+ * @param {UseLiveOptions<Value>} [options] The same options as in `LiveOptions`. In addition, the
  *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
  *   only when it begins to watch a resource.
  * @returns {LiveState<Value>}
@@ -269,6 +270,7 @@ export function useLive(herald, about, options = {}) {
   const workspace = idOf(options.workspace);
   const newest = useRef(options);
   useBeforePaint(() => { newest.current = options; });
+  const renderedSeq = useRef(/** @type {number|undefined} */ (undefined));
   useFilteredAcks(herald, workspace);
 
   const store = useMemo(() => {
@@ -283,14 +285,21 @@ export function useLive(herald, about, options = {}) {
           changed();
         };
         const start = (/** @type {number|undefined} */ since) => herald.live(about, (update) => {
-          set({message: update.message, seq: update.seq, viewers: state.viewers, denied: false});
+          const missed = update.missed || state.seq !== renderedSeq.current;
+          set({message: update.message, seq: update.seq, missed, viewers: state.viewers, denied: false});
           newest.current.onUpdate?.(update);
         }, {
           workspace,
           since,
           renew: newest.current.renew && (() => newest.current.renew?.()),
-          denied: (error) => set({denied: true, error}),
-          viewers: (viewers) => set({...state, viewers}),
+          denied(error) {
+            set({denied: true, error});
+            newest.current.denied?.(error);
+          },
+          viewers(viewers) {
+            set({...state, viewers});
+            newest.current.viewers?.(viewers);
+          },
         });
 
         // A logout stops the watch, but the component may stay mounted for the next login.
@@ -311,7 +320,10 @@ export function useLive(herald, about, options = {}) {
     };
   }, [herald, about, workspace]);
 
-  return useSyncExternalStore(store.subscribe, store.snapshot, () => notWatched);
+  const current = useSyncExternalStore(store.subscribe, store.snapshot, () => notWatched);
+  useBeforePaint(() => { renderedSeq.current = current.seq; });
+
+  return current;
 }
 
 /**

@@ -164,11 +164,12 @@ export declare function useViewing(herald: Herald | undefined, about: string | n
 export type LiveState<Value = any> = {
     message?: Value;
     seq?: number;
+    missed?: boolean;
     viewers?: import('herald-client').Viewers;
     denied: boolean;
     error?: Error;
 };
-export type UseLiveOptions<Value = any> = Pick<import('herald-client').LiveOptions, 'workspace' | 'since' | 'renew'> & {
+export type UseLiveOptions<Value = any> = import('herald-client').LiveOptions & {
     onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void;
 };
 /**
@@ -178,17 +179,18 @@ export type UseLiveOptions<Value = any> = Pick<import('herald-client').LiveOptio
  *
  * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
  *   have through `since`, and after a denial or a logout.
+ * - `missed`: Whether an update may have been skipped since the one that your component last rendered.
  * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
  * - `denied`: Whether the user has no access, or the resource can't be watched.
  * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
  *
- * React may render only the last of several updates. To handle each one, or to learn of skipped ones, use `onUpdate`.
+ * React may render only the last of several updates. To handle each one, use `onUpdate`.
  *
  * @template [Value=any]
  * @param {Herald|undefined} herald The client from `useHerald`.
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
- * @param {UseLiveOptions<Value>} [options] `workspace`, `since` and `renew` are the same as in `LiveOptions`. The
+ * @param {UseLiveOptions<Value>} [options] The same options as in `LiveOptions`. In addition, the
  *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
  *   only when it begins to watch a resource.
  * @returns {LiveState<Value>}
