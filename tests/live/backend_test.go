@@ -133,8 +133,11 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 
 	switch kind {
 	case byAccess:
-		d.covers = func(u string, other resource) bool { return u == user && other == r }
-		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, Deny: []string{user}}, nil)
+		// The user stands alone, first or last in the list.
+		users := [][]string{{user}, {user, "passer-by"}, {"passer-by", user}}[len(s.denials)%3]
+
+		d.covers = func(u string, other resource) bool { return slices.Contains(users, u) && other == r }
+		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, Deny: users}, nil)
 	case byAllowAndDeny:
 		var response accessResponse
 

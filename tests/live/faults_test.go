@@ -129,6 +129,49 @@ func (s *scenario) loseDenials() {
 	}
 }
 
+// takeBack does what a failover to a lagging replica does: Redis returns to an earlier update, and the subscriptions end.
+// Pages that already have the later update must return too.
+func (s *scenario) takeBack() {
+	const user = "rewound"
+
+	ctx := s.t.Context()
+	r := resource{About: user}
+	s.grant(r, false, 0, user)
+
+	for node, transport := range transports {
+		s.watch(s.open(user, transport, node), r)
+	}
+
+	s.publish(r, 0, 0)
+	s.settle(false)
+
+	var restore func()
+
+	for _, primary := range s.primaries {
+		client := primary.Client()
+
+		for _, key := range client.Keys(ctx, "*live:{*"+r.About+"}:update").Val() {
+			dump := client.Dump(ctx, key).Val()
+			restore = func() { s.command(primary, "RESTORE", key, time.Hour.Milliseconds(), dump, "REPLACE") }
+		}
+	}
+
+	if restore == nil {
+		s.t.Fatalf("no key holds the update of %s", r)
+	}
+
+	s.publish(r, 0, 0)
+	s.settle(false)
+
+	s.log("taking back the last update of %s", r)
+	s.locked(func() { s.takenBack[revision{r, s.newest[r]}] = true })
+	restore()
+
+	for _, primary := range s.primaries {
+		s.command(primary, "CLIENT", "KILL", "TYPE", "pubsub")
+	}
+}
+
 // subscriptions selects the faulty node's subscriptions. On a Cluster, it may select only one shard's.
 func (s *scenario) subscriptions() func(route) bool {
 	node := s.faulty

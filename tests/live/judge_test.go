@@ -82,7 +82,7 @@ func (m *model) judgeUpdate(p *page, f frame) string {
 		return fmt.Sprintf("missed is false, but the page has skipped seq %d", u.prev)
 	case f.Prev != u.prev:
 		return fmt.Sprintf("the seq before it is %d", u.prev)
-	case f.Seq < f.had:
+	case f.Seq < f.had && !m.takenBack[revision{f.resource, f.had}]:
 		return fmt.Sprintf("the page already had the newer seq %d", f.had)
 	}
 

@@ -37,6 +37,13 @@ type update struct {
 	prev  int64 // set by checkUpdates
 }
 
+// revision names a stored update.
+type revision struct {
+	resource
+
+	seq int64
+}
+
 type message struct {
 	Update  int    `json:"update"`
 	Padding string `json:"padding,omitempty"`
@@ -77,6 +84,7 @@ type model struct {
 	mu sync.Mutex
 
 	updates       []*update
+	takenBack     map[revision]bool // Redis has lost them
 	epochs        map[resource]int
 	newest        map[resource]int64 // set by checkUpdates
 	access        map[accessKey]*access
@@ -172,7 +180,9 @@ func (a *access) forbids(from, to time.Time) bool {
 func (m *model) checkUpdates() {
 	byResource := map[resource][]*update{}
 	for _, u := range m.updates {
-		byResource[u.resource] = append(byResource[u.resource], u)
+		if !m.takenBack[revision{u.resource, u.seq}] {
+			byResource[u.resource] = append(byResource[u.resource], u)
+		}
 	}
 
 	for r, updates := range byResource {
@@ -236,7 +246,7 @@ func (m *model) checkOrder(updates []*update) *update {
 // storedBefore returns the highest seq that the resource is known to have had at a time.
 func (m *model) storedBefore(r resource, at time.Time) (seq int64) {
 	for _, u := range m.updates {
-		if u.resource == r && u.ended.Before(at) {
+		if u.resource == r && u.ended.Before(at) && !m.takenBack[revision{r, u.seq}] {
 			seq = max(seq, u.seq)
 		}
 	}

@@ -44,7 +44,7 @@ func newScenario(d *deployment, seed int) *scenario {
 	s.model = &model{
 		epochs: map[resource]int{}, newest: map[resource]int64{}, access: map[accessKey]*access{},
 		notifications: map[string][]int64{}, erased: map[string]bool{}, steadyViewers: map[accessKey]bool{},
-		killed: map[*gatewaytest.Gateway]bool{},
+		killed: map[*gatewaytest.Gateway]bool{}, takenBack: map[revision]bool{},
 	}
 
 	return s
@@ -85,6 +85,7 @@ func (s *scenario) play() {
 		}
 	}
 
+	s.round("an update that is taken back", s.takeBack)
 	s.round("slow readers of 50 resources", s.floodWidePages)
 	s.settle(true)
 
