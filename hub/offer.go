@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/notify"
 )
 
@@ -55,10 +56,7 @@ func (c *Cork) Offer(s *Socket, frames *Frames) (sent bool) {
 func (s *Socket) AwaitDrain(ctx context.Context) {
 	for _, wait := range []func() <-chan struct{}{s.unpaused, s.queueDrained} {
 		if done := wait(); done != nil {
-			select {
-			case <-done:
-			case <-ctx.Done():
-			}
+			wakeup.Next(ctx, done)
 		}
 	}
 }

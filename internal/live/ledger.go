@@ -39,12 +39,7 @@ type ledger struct {
 // Run keeps the ledger in Redis up to date until ctx ends.
 func (s *Store) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		select {
-		case <-s.ledger.work:
-		case <-ctx.Done():
-		}
-
-		if s.ledger.hasPending() || ctx.Err() == nil {
+		if wakeup.Next(ctx, s.ledger.work) || s.ledger.hasPending() {
 			s.ledger.syncing.Lock()
 			s.ledger.syncLocked(context.WithoutCancel(ctx))
 			s.ledger.syncing.Unlock()

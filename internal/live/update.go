@@ -134,19 +134,20 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 	}
 
 	room, reserve := s.room(ctx)
-	call := redisx.Call{Keys: make([]string, 0, 2*len(batch)), Args: make([]any, 0, 3+6*len(batch))}
-	deadline := s.deadline(s.o.Timeout + redisx.AnswerTime/2) // before run gives up
-	call.Args = append(call.Args, deadline, room, reserve)
+	deadline := s.deadline(s.o.Timeout + redisx.AnswerTime/2)
+	args := redisx.Values{"deadline": decimal(deadline), "room": decimal(room), "reserve": decimal(reserve)}
 
-	for _, u := range batch {
-		tag := Tag(u.Thing)
-		command, channel := s.o.Bus.ResourceChannel(tag)
-
-		call.Keys = append(call.Keys, updateFamily.Key(s.o.Keys, tag), grantsFamily.Key(s.o.Keys, tag))
-		call.Args = append(call.Args, command, channel, u.TTL.Milliseconds(), u.Version, u.size(), u.Message)
+	rows := make([]*updateRow, len(batch))
+	for i, u := range batch {
+		row := &updateRow{Update: u, keys: s.o.Keys, tag: Tag(u.Thing)}
+		row.command, row.channel = s.o.Bus.ResourceChannel(row.tag)
+		rows[i] = row
 	}
 
-	reply, err := s.run(ctx, updateScript, call).Int64Slice()
+	running, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
+	defer cancel()
+
+	reply, err := redisx.Run(running, s.rdb, updateScript, args, rows...).Int64Slice()
 	if err != nil {
 		return redisx.Unavailable("publish a live update", err)
 	}
@@ -164,8 +165,41 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 		}
 	}
 
-	return s.awaitReplicas(ctx, call.Keys[:1])
+	return s.awaitReplicas(ctx, []string{rows[0].Value("update")})
 }
+
+// updateRow is an update as update.lua sees it.
+type updateRow struct {
+	*Update
+	keys                  redisx.Keyspace
+	tag, command, channel string
+}
+
+// Value implements redisx.Named.
+func (r *updateRow) Value(name string) string {
+	switch name {
+	case "update":
+		return updateFamily.Key(r.keys, r.tag)
+	case "grants":
+		return grantsFamily.Key(r.keys, r.tag)
+	case "command":
+		return r.command
+	case "channel":
+		return r.channel
+	case "ttl":
+		return decimal(r.TTL.Milliseconds())
+	case "version":
+		return r.Version
+	case "size":
+		return strconv.Itoa(r.size())
+	case "message":
+		return r.Message
+	}
+
+	panic("live: no value for " + name)
+}
+
+func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
 func (s *Store) awaitReplicas(ctx context.Context, keys []string) error {
 	if s.o.Replicas.Delay() == 0 {
