@@ -42,12 +42,16 @@ export class Watcher {
   #seq; // of the last update that the page has
   #failed = false; // the page has been told of an error
 
-  /** After a denial: `renewing` while the page has not been told, and `lastTry` once it has. */
-  #recovery = /** @type {'renewing'|'lastTry'|undefined} */ (undefined);
+  /**
+   * After a denial: `renewing` while the page has not been told. Once it has, `lastTry` after a withdrawal, and
+   * `retrying` if the grant has ended while `renew` kept failing.
+   */
+  #recovery = /** @type {'renewing'|'lastTry'|'retrying'|undefined} */ (undefined);
   #grantEnd = 0; // Date.now()
   #renewAt = Infinity; // Date.now()
   #mayRenew = false; // the one try after a denial waits for a connection
   #renewals = 0; // calls of `renew` that have not extended the grant
+  #renewFailed = false; // its last call threw, timed out or returned a server error
   #plans = 0; // grows with each change of #renewAt, so that a late `renew` changes nothing
 
   #viewers = /** @type {import('./types.js').Viewers|undefined} */ (undefined); // that the page has yet to get
@@ -148,7 +152,7 @@ export class Watcher {
     // 0 proves nothing, because an update may have come and expired. Only an unbroken watch rules that out.
     const known = seq === this.#seq && (seq > 0 || (repeated && this.#answered));
     const missed = !seq || !prev || prev !== this.#seq;
-    const recovered = this.#failed || this.#recovery === 'lastTry'; // after `denied`, the page may have dropped its data
+    const recovered = this.#failed || (this.#recovery ?? 'renewing') !== 'renewing'; // after `denied`, the page may have dropped its data
 
     this.#answered = true;
     this.#failed = false;
@@ -183,15 +187,24 @@ export class Watcher {
 
     if (recovery === 'lastTry') {
       this.#stop();
-    } else if (retryIn) {
-      this.#recovery = 'lastTry';
-      this.#planRenewal(retryIn + Math.random() * JITTER);
-      this.#tell(this.#options.denied);
-    } else if (this.#options['renew'] && !recovery) {
+      return;
+    }
+
+    if (!retryIn && this.#options['renew'] && !recovery) {
       this.#recovery = 'renewing';
       this.#planRenewal(0);
+      return;
+    }
+
+    if (recovery !== 'retrying') this.#tell(this.#options.denied);
+
+    if (retryIn) {
+      this.#recovery = 'lastTry';
+      this.#planRenewal(retryIn + Math.random() * JITTER);
+    } else if (this.#renewFailed && this.#renewals) {
+      this.#recovery = 'retrying';
+      this.#planRenewal(backoff(this.#renewals++));
     } else {
-      this.#tell(this.#options.denied);
       this.#stop();
     }
   }
@@ -203,13 +216,15 @@ export class Watcher {
     this.#planRenewal(Infinity);
     const plans = this.#plans;
 
-    await new Promise((/** @type {(value?: unknown) => void} */ resolve) => {
-      const timer = env.setTimeout(resolve, RENEW_TIME);
-      const settled = () => resolve(env.clearTimeout(timer));
-      Promise.resolve().then(() => renew?.()).then(settled, settled);
+    const failed = await new Promise((/** @type {(failed: boolean) => void} */ resolve) => {
+      const timer = env.setTimeout(() => resolve(true), RENEW_TIME);
+      Promise.resolve().then(() => renew?.())
+        .then((result) => resolve(Object(result).status >= 500), () => resolve(true))
+        .then(() => env.clearTimeout(timer));
     });
     if (plans !== this.#plans) return;
 
+    this.#renewFailed = failed;
     if (!this.#recovery) this.#planRenewal(RETRY_MIN / 2 + backoff(this.#renewals++));
     this.#wishId = Math.random();
     this.#changed();

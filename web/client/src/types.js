@@ -297,7 +297,8 @@
  *   that update is still the newest, your handler isn't called for it.
  * @property {() => unknown} [renew] Asks your backend to grant access again, and returns a promise. The client calls it
  *   before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
- *   denial.
+ *   denial. If the grant ends while the function throws or returns a response with a 5xx status, `denied` is called, but
+ *   the client keeps trying, and calls your handler again when it succeeds.
  * @property {(error?: Error) => void} [denied] Called when the user has no access, and `renew` hasn't helped. The client
  *   then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
  *   tries once more about ten seconds later. If that succeeds, your handler is called again.

@@ -149,6 +149,23 @@ onEachTransport('the grant is renewed before it ends, also if renew fails at fir
   assert.ok(calls <= 8, `${calls} calls`);
 });
 
+onEachTransport('a page recovers if its app was down when the grant ended', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t', {ttl: 10_000});
+  resources.update('t', 'a');
+
+  let down = true;
+  const renewals = [() => Promise.reject(new Error('down')), () => ({status: 502})];
+  const seen = renewals.map((fail) => watch(tab, 't', {renew: () => (down ? fail() : resources.allow('t'))}));
+  await pass(40_000);
+  assert.deepEqual(seen.map(({denials}) => denials.length), [1, 1]);
+
+  down = false;
+  resources.update('t', 'b');
+  await pass(35_000);
+  assert.deepEqual(seen.map(({calls}) => calls), [['a!', 'b'], ['a!', 'b']]);
+});
+
 onEachTransport('after a denial, renew gets one try', async ({resources, pass, connect}) => {
   const tab = await connect();
   const useless = mock.fn();
