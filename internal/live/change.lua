@@ -26,5 +26,5 @@ end
 local function finish(life, keepUntil)
   keep(grantsKey, life, keepUntil)
   local expiry, size = footprint()
-  return {0, tonumber(redis.call('HGET', updateKey, 'seq') or 0), oldExpiry, oldSize, expiry, size}
+  return {0, updateIn(updateKey) + 0, oldExpiry, oldSize, expiry, size}
 end

@@ -29,7 +29,7 @@ type reply struct {
 }
 
 // onEachRedis runs a test against the embedded Redis, a server and a Cluster.
-func onEachRedis(t *testing.T, test func(t *testing.T, g *apptest.Gateway)) {
+func onEachRedis(t *testing.T, test func(t *testing.T, g *apptest.Gateway), more ...string) {
 	t.Parallel()
 
 	for name, settings := range map[string]func(t *testing.T) []string{
@@ -41,7 +41,7 @@ func onEachRedis(t *testing.T, test func(t *testing.T, g *apptest.Gateway)) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(t, apptest.Start(t, settings(t)...))
+			test(t, apptest.Start(t, append(settings(t), more...)...))
 		})
 	}
 }

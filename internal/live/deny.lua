@@ -10,13 +10,13 @@ local epoch = scoresOf({})
 local refusal = int(-now - REFUSAL_MS)
 
 if #ids == 0 then
-  local update = redis.call('HMGET', updateKey, 'expiry', 'size')
+  local _, _, _, expiry, size = updateIn(updateKey)
   redis.call('UNLINK', updateKey, grantsKey, viewersKey, leasesKey)
   redis.call('ZADD', grantsKey, refusal, EVERYBODY)
   newEpoch(epoch, 0, ids)
 
   local reply = finish(REFUSAL_MS, 0)
-  reply[7], reply[8] = tonumber(update[1] or 0), tonumber(update[2] or 0)
+  reply[7], reply[8] = expiry, size
   return reply
 end
 

@@ -11,7 +11,7 @@ import (
 
 var (
 	updateFamily = keyschema.Declare(keyschema.Family{
-		Name: "live:{<resource>}:update", Type: keyschema.Hash, Ends: keyschema.AfterTime,
+		Name: "live:{<resource>}:update", Type: keyschema.String, Ends: keyschema.AfterTime,
 		Doc: "the newest [live update](live.md) of a resource; lasts for its `ttl`",
 	})
 	grantsFamily = keyschema.Declare(keyschema.Family{

@@ -2,7 +2,7 @@
 --
 -- KEYS  the ledger: the Unix second in which data expires -> its bytes
 -- ARGV  pairs of a second and a change in bytes
---#include clock.lua
+--#include common.lua
 
 if #ARGV > 0 then
   redis.call('HDEL', KEYS[1], '') -- a deletion comes first, for a full Redis

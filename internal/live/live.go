@@ -30,7 +30,10 @@ import (
 //go:embed *.lua
 var luaFiles embed.FS
 
-var lua = &redisx.Lua{Name: "live", Files: luaFiles, Defaults: redisx.Settings{"REFUSAL_MS": int(refusalTime.Milliseconds())}}
+var lua = &redisx.Lua{Name: "live", Files: luaFiles, Defaults: redisx.Settings{
+	"REFUSAL_MS": int(refusalTime.Milliseconds()),
+	"ADMIT":      "local admit", // see Store.limitedScript
+}}
 
 // Options configures a Store. All fields are required.
 type Options struct {
@@ -51,6 +54,10 @@ type Store struct {
 	ledger  ledger
 	batches redisx.Group[*Update]
 
+	// limitedScript is update.lua with the rate limit inside, which saves a round trip. It is nil unless the limit is
+	// counted on a single Redis server.
+	limitedScript *redisx.Script
+
 	updates, denials atomic.Uint64
 }
 
@@ -61,6 +68,10 @@ func New(rdb redisx.Commands, o Options) *Store {
 	s.batches = redisx.Group[*Update]{
 		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size, Ideal: idealBatch,
 		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,
+	}
+
+	if admit := o.Limiter.Lua(); admit != "" && !redisx.Clustered(rdb) {
+		s.limitedScript = updateScript.With(redisx.Settings{"ADMIT": admit})
 	}
 
 	return s

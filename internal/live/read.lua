@@ -13,8 +13,8 @@ local MAX_REMOVED = 1000
 local ids, members = usersFrom(5)
 local epoch, scores = scoresOf(members)
 
-local update = redis.call('HMGET', updateKey, 'seq', 'prev')
-local message = update[1] and update[1] ~= ARGV[3] and redis.call('HGET', updateKey, 'message') or ''
+local seq, prev, _, _, _, offset = updateIn(updateKey)
+local message = offset and seq ~= ARGV[3] and redis.call('GETRANGE', updateKey, offset, -1) or ''
 
 local leases, viewers = {}, {}
 for i, score in ipairs(scores) do
@@ -56,4 +56,4 @@ elseif #leases > 0 then
   pcall(renewViewers) -- a Redis that rejects writes can still serve the update
 end
 
-return {{now, epoch, tonumber(update[1] or 0), tonumber(update[2] or 0), count, firstEnd}, message, scores, listed}
+return {{now, epoch, seq + 0, prev + 0, count, firstEnd}, message, scores, listed}

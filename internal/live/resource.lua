@@ -5,7 +5,7 @@
 --
 -- The grants are a sorted set. Its members are hashes, so that an erased user's ID is not left in it. The score of a grant
 -- is twice its end in Unix ms, plus one if the user is a viewer. The score of a refusal is minus its end.
---#include clock.lua
+--#include common.lua
 
 local updateKey, grantsKey, viewersKey, leasesKey = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 

@@ -2,9 +2,12 @@ package live_test
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"herald/internal/live"
@@ -213,9 +216,58 @@ func TestPollHasAllAnswersAndThenOnlyChanges(t *testing.T) {
 }
 
 func TestLimitsRejectUpdatesAndGrantsButNoDenial(t *testing.T) {
+	onEachRedis(t, checkLimits, "HERALD_LIVE_LIMIT=3/1h")
+}
+
+// A backend that keeps its connections open is served in batches.
+func TestConcurrentUpdatesGetExactlyTheLimit(t *testing.T) {
 	t.Parallel()
 
-	g := apptest.Start(t, "HERALD_LIVE_LIMIT=3/1h")
+	g := apptest.Start(t, "REDIS_URL="+redistest.Start(t).URL(), "HERALD_LIVE_LIMIT=100/1h")
+	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 16}}
+	t.Cleanup(client.CloseIdleConnections)
+
+	var remaining, seqs sync.Map
+	var accepted, limited atomic.Int32
+	var senders sync.WaitGroup
+
+	for range 16 {
+		senders.Go(func() {
+			for range 10 {
+				request, _ := http.NewRequestWithContext(t.Context(), "POST", g.URL+"/live", strings.NewReader(`{"about":"a","message":1}`))
+				request.Header.Set("Content-Type", "application/json")
+				request.Header.Set("Authorization", strings.TrimPrefix(gatewaytest.BearerKey, "Authorization: "))
+
+				response, err := client.Do(request)
+				if err != nil {
+					t.Error(err)
+					return
+				}
+
+				body, _ := io.ReadAll(response.Body)
+				_ = response.Body.Close()
+
+				if response.StatusCode == http.StatusTooManyRequests && response.Header.Get("Retry-After") != "" {
+					limited.Add(1)
+					continue
+				}
+
+				_, sameRemaining := remaining.LoadOrStore(response.Header.Get("X-RateLimit-Remaining"), true)
+				_, sameSeq := seqs.LoadOrStore(string(body), true)
+				if response.StatusCode == http.StatusOK && !sameRemaining && !sameSeq {
+					accepted.Add(1)
+				}
+			}
+		})
+	}
+	senders.Wait()
+
+	if accepted.Load() != 100 || limited.Load() != 60 {
+		t.Errorf("%d were accepted with a seq and a count of their own, and %d limited", accepted.Load(), limited.Load())
+	}
+}
+
+func checkLimits(t *testing.T, g *apptest.Gateway) {
 	call(t, g, "POST", "/live/access", `{"about":"a","allow":["ana","bo"]}`)
 	call(t, g, "POST", "/live", `{"about":"a","message":1}`)
 

@@ -1,9 +1,9 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strconv"
 
 	"herald/internal/notify"
@@ -37,7 +37,7 @@ type Update struct {
 
 // size returns the memory that the update takes in Redis. Its allocator rounds up by as much as a quarter.
 func (u *Update) size() int {
-	return 600 + 3*(len(u.About)+len(u.Workspace)) + len(u.Message)*5/4
+	return 200 + 3*(len(u.About)+len(u.Workspace)) + len(u.Message)*5/4
 }
 
 // Publish stores and announces an update, and waits for the replicas. Besides the errors of Redis, it fails with
@@ -75,50 +75,41 @@ func (s *Store) Flush() { s.batches.Flush() }
 func (s *Store) publishBatch(ctx context.Context, batch []*Update) {
 	ctx = context.WithoutCancel(ctx)
 
-	batch = s.admit(ctx, batch)
-	if len(batch) == 0 {
-		return
-	}
-
-	err := s.store(ctx, batch)
-	for _, u := range batch {
-		if u.err == nil {
-			u.err = err
-		}
-	}
-}
-
-// admit returns the updates that the rate limit admits. It asks once for all updates of an API key, unless they do not fit
-// together.
-func (s *Store) admit(ctx context.Context, batch []*Update) []*Update {
-	if s.o.Limiter.Limit().Off() {
-		return batch
-	}
-
 	byClient := map[string][]*Update{}
 	for _, u := range batch {
 		byClient[u.Client] = append(byClient[u.Client], u)
 	}
 
-	for client, updates := range byClient {
-		decision := s.o.Limiter.Allow(ctx, client, len(updates))
-		oneByOne := !decision.Allowed && len(updates) > 1
+	for _, updates := range byClient {
+		if s.limitedScript == nil {
+			updates = s.admit(ctx, updates)
+		}
+		if len(updates) == 0 {
+			continue
+		}
 
-		for i, u := range updates {
-			if oneByOne && (i == 0 || decision.Allowed) {
-				decision = s.o.Limiter.Allow(ctx, client, 1)
-			}
+		err := s.store(ctx, updates)
+		for _, u := range updates {
+			u.err = cmp.Or(u.err, err)
+		}
+	}
+}
 
-			u.Decision = decision
-			if !decision.Allowed {
-				u.err = ErrLimited
-			}
+// admit returns the updates that the rate limit admits.
+func (s *Store) admit(ctx context.Context, updates []*Update) (admitted []*Update) {
+	for _, u := range updates {
+		u.Decision = s.o.Limiter.Allow(ctx, u.Client, 1)
+		if u.Decision.Allowed {
+			admitted = append(admitted, u)
+		} else {
+			u.err = ErrLimited
 		}
 	}
 
-	return slices.DeleteFunc(slices.Clone(batch), func(u *Update) bool { return u.err != nil })
+	return admitted
 }
 
+// store runs the script for updates of one API key.
 func (s *Store) store(ctx context.Context, batch []*Update) error {
 	bytes := 0
 	for _, u := range batch {
@@ -135,7 +126,12 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 
 	room, reserve := s.room(ctx)
 	deadline := s.deadline(s.o.Timeout + redisx.AnswerTime/2)
-	args := redisx.Values{"deadline": decimal(deadline), "room": decimal(room), "reserve": decimal(reserve)}
+	args := redisx.Values{"deadline": decimal(deadline), "room": decimal(room), "reserve": decimal(reserve), "window": ""}
+
+	script := updateScript
+	if s.limitedScript != nil {
+		script, args["window"] = s.limitedScript, s.o.Limiter.Key(batch[0].Client)
+	}
 
 	rows := make([]*updateRow, len(batch))
 	for i, u := range batch {
@@ -147,13 +143,40 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 	running, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
 	defer cancel()
 
-	reply, err := redisx.Run(running, s.rdb, updateScript, args, rows...).Int64Slice()
+	reply, err := redisx.Run(running, s.rdb, script, args, rows...).Int64Slice()
 	if err != nil {
 		return redisx.Unavailable("publish a live update", err)
 	}
 
+	s.readReply(batch, reply)
+
+	return s.awaitReplicas(ctx, []string{rows[0].Value("update")})
+}
+
+var errNoDecision = errors.New("the script could not apply the limit")
+
+func (s *Store) readReply(batch []*Update, reply []int64) {
+	clock, places, wait, reset := reply[0], reply[1], reply[2], reply[3]
+
+	var undecided error
+	if wait < 0 {
+		undecided = errNoDecision
+	}
+
 	for i, u := range batch {
-		row := reply[6*i : 6*i+6]
+		remaining := places - int64(i) - 1
+		if remaining < 0 {
+			u.Decision = s.o.Limiter.Decide(1, clock, [3]int64{wait, 0, reset}, nil)
+			u.err = ErrLimited
+
+			continue
+		}
+
+		if s.limitedScript != nil {
+			u.Decision = s.o.Limiter.Decide(1, clock, [3]int64{0, remaining, reset}, undecided)
+		}
+
+		row := reply[4+6*i:][:6]
 		u.Seq, u.Stale = row[1], row[0] == outcomeStale
 
 		switch row[0] {
@@ -164,8 +187,6 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 			u.err = ErrFull
 		}
 	}
-
-	return s.awaitReplicas(ctx, []string{rows[0].Value("update")})
 }
 
 // updateRow is an update as update.lua sees it.

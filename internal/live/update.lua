@@ -1,11 +1,13 @@
 -- Stores and announces live updates. `room` is how many bytes live data may still grow by, and `reserve` is the part of
--- it that new resources may not use. `command` is PUBLISH or SPUBLISH, `ttl` is in ms, and `size` is for the ledger.
+-- it that new resources may not use. `window` is the key of the rate limit that all updates count toward, or '' if Go has
+-- applied the limit. `command` is PUBLISH or SPUBLISH, `ttl` is in ms, and `size` is for the ledger.
 --
--- Reply for each update: outcome, seq, and the expiry second and size of what was stored before and of what is stored now
---#args deadline room:number reserve:number
+-- Reply the clock in µs, and what the limiter's admit has returned, or a wait of -1; then for each update that it admits:
+--       outcome, seq, and the expiry second and size of what was stored before and of what is stored now
+--#args deadline room:number reserve:number window
 --#keys update grants
 --#fields command channel ttl version size message
---#include clock.lua
+--#include common.lua
 
 local STORED, STALE, FULL = 0, 1, 2
 
@@ -14,36 +16,54 @@ if tooLate then
   return tooLate
 end
 
-local reply, row = {}, nil
+local function loadAdmit()
+  --#insert ADMIT
+  return admit
+end
 
-for i = 1, rowCount do
+local reply = {micros, rowCount, -1, 0}
+
+if window ~= '' then
+  local ok, places, wait, reset = pcall(loadAdmit(), window, rowCount, micros)
+  if ok then
+    reply = {micros, places, wait, reset}
+  end
+end
+
+local microsText = int(micros)
+local row, ttl, expiry, expiryText
+
+for i = 1, math.min(rowCount, reply[2]) do
   row = rowAt(i, row)
 
-  local old = redis.call('HMGET', row.update, 'seq', 'version', 'expiry', 'size')
-  local epoch = redis.call('ZSCORE', row.grants, '!epoch')
-  local prev, oldVersion, oldSize = old[1] or '0', old[2] or '', tonumber(old[4] or 0)
-  local growth = row.size - oldSize
-  local outcome, seq, expiry = STORED, tonumber(prev), 0
+  if row.ttl ~= ttl then
+    ttl, expiry = row.ttl, expirySecond(row.ttl + 0)
+    expiryText = int(expiry)
+  end
 
-  if row.version ~= '' and oldVersion ~= '' and tonumber(row.version) <= tonumber(oldVersion) then
+  local prev, _, oldVersion, oldExpiry, oldSize = updateIn(row.update)
+  local epoch = redis.call('ZSCORE', row.grants, '!epoch')
+  local growth = row.size - oldSize
+  local outcome, seq = STORED, prev + 0
+
+  if row.version ~= '' and oldVersion ~= '' and row.version + 0 <= oldVersion + 0 then
     outcome = STALE
-  elseif growth > 0 and growth > room - ((old[1] or epoch) and 0 or reserve) then
+  elseif growth > 0 and growth > room - ((seq > 0 or epoch) and 0 or reserve) then
     outcome = FULL
   else
     room = room - growth
     seq = math.max(seq + 1, micros)
-    expiry = expirySecond(tonumber(row.ttl))
 
-    local text = int(seq)
-    redis.call('HSET', row.update, 'seq', text, 'prev', prev, 'version', row.version ~= '' and row.version or oldVersion,
-      'expiry', int(expiry), 'size', row.size, 'message', row.message)
-    redis.call('PEXPIRE', row.update, row.ttl)
-    redis.call(row.command, row.channel, 'u ' .. (epoch or '0') .. ' ' .. text .. ' ' .. prev .. ' ' .. row.message)
+    local chain = (seq == micros and microsText or int(seq)) .. ' ' .. prev .. ' '
+    local version = row.version ~= '' and row.version or oldVersion
+
+    redis.call('SET', row.update, chain .. version .. ' ' .. expiryText .. ' ' .. row.size .. ' ' .. row.message, 'PX', ttl)
+    redis.call(row.command, row.channel, 'u ' .. (epoch or '0') .. ' ' .. chain .. row.message)
   end
 
   local last = #reply
   reply[last + 1], reply[last + 2] = outcome, seq
-  reply[last + 3], reply[last + 4] = tonumber(old[3] or 0), oldSize
+  reply[last + 3], reply[last + 4] = oldExpiry, oldSize
   reply[last + 5], reply[last + 6] = expiry, oldSize + growth
 end
 

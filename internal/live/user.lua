@@ -5,7 +5,7 @@
 -- KEYS  the user's index, and the user's refusals
 -- ARGV  1 'refuse', 'check' or 'index'; 2 the escaped workspace, or '*' for all; for 'index': 3 the resource, 4 ttl in ms
 -- Reply how many more ms the user is refused in the workspace, or 0; then the index's footprints before and after
---#include clock.lua
+--#include common.lua
 --#settings REFUSAL_MS
 
 local indexKey, refusedKey = KEYS[1], KEYS[2]

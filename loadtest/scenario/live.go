@@ -48,6 +48,10 @@ func (l Live) Run(ctx context.Context, st *Env, o Options) (*measure.Run, error)
 		return nil, err
 	}
 
+	// A user's first request of any kind makes the request limit remember them for a minute, which is not the cost of a
+	// watch. The gateway denies this one.
+	c.Each(func(s *clients.Socket) { s.SendText([]byte(`{"type":"watch","about":"forbidden"}`)) })
+
 	// The first half of the watches makes the gateway open the Redis connections that the second half needs.
 	half := len(list) / 2
 	before, firstErr := st.watchLive(ctx, c, 0, half, resources)

@@ -1,4 +1,4 @@
--- Redis's time, and the expiry times and sizes that the ledger needs.
+-- Redis's time, the form of a stored update, and the expiry times and sizes that the ledger needs.
 
 local clock = redis.call('TIME')
 local micros = clock[1] * 1000000 + clock[2]
@@ -7,6 +7,17 @@ local now = math.floor(micros / 1000)
 -- Returns an integer as text, without an exponent.
 local function int(number)
   return string.format('%d', number)
+end
+
+-- An update is stored as "<seq> <prev> <version> <expiry second> <size> <message>", and its version may be empty. Returns
+-- the first three as text, the next two as numbers, and the message's offset. The seq is '0' if nothing is stored.
+local function updateIn(key)
+  local head = redis.call('GETRANGE', key, '0', '79') or ''
+  local _, offset, seq, prev, version, expiry, size = string.find(head, '^(%d+) (%d+) (%d*) (%d+) (%d+) ')
+  if not seq then
+    return '0', '0', '', 0, 0
+  end
+  return seq, prev, version, expiry + 0, size + 0, offset
 end
 
 -- Returns the Unix second by which something that lasts for `life` ms has expired. It is rounded up by at most a
