@@ -66,7 +66,7 @@ func New(rdb redisx.Commands, o Options) *Store {
 	s := &Store{rdb: rdb, o: o}
 	s.ledger = ledger{store: s, pending: map[int64]int64{}, work: make(chan struct{}, 1)}
 	s.batches = redisx.Group[*Update]{
-		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size, Ideal: idealBatch,
+		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size,
 		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,
 	}
 

@@ -17,7 +17,6 @@ var updateScript = lua.Script("live_update", "update.lua")
 const (
 	maxBatch      = 128
 	maxBatchBytes = 256 << 10
-	idealBatch    = 16
 )
 
 // ErrLimited means that a request is over the API key's rate limit. Its Decision has the details.
@@ -136,7 +135,7 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 	rows := make([]*updateRow, len(batch))
 	for i, u := range batch {
 		row := &updateRow{Update: u, keys: s.o.Keys, tag: Tag(u.Thing)}
-		row.command, row.channel = s.o.Bus.ResourceChannel(row.tag)
+		args["command"], row.channel = s.o.Bus.ResourceChannel(row.tag) // a Cluster's batch has only one row
 		rows[i] = row
 	}
 
@@ -192,8 +191,8 @@ func (s *Store) readReply(batch []*Update, reply []int64) {
 // updateRow is an update as update.lua sees it.
 type updateRow struct {
 	*Update
-	keys                  redisx.Keyspace
-	tag, command, channel string
+	keys         redisx.Keyspace
+	tag, channel string
 }
 
 // Value implements redisx.Named.
@@ -203,8 +202,6 @@ func (r *updateRow) Value(name string) string {
 		return updateFamily.Key(r.keys, r.tag)
 	case "grants":
 		return grantsFamily.Key(r.keys, r.tag)
-	case "command":
-		return r.command
 	case "channel":
 		return r.channel
 	case "ttl":

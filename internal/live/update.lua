@@ -4,9 +4,9 @@
 --
 -- Reply the clock in µs, and what the limiter's admit has returned, or a wait of -1; then for each update that it admits:
 --       outcome, seq, and the expiry second and size of what was stored before and of what is stored now
---#args deadline room:number reserve:number window
+--#args deadline room:number reserve:number window command
 --#keys update grants
---#fields command channel ttl version size message
+--#fields channel ttl version size message
 --#include common.lua
 
 local STORED, STALE, FULL = 0, 1, 2
@@ -52,16 +52,16 @@ for i = 1, math.min(rowCount, reply[2]) do
     outcome = FULL
   else
     room = room - growth
-    seq = math.max(seq + 1, micros)
+    seq = seq < micros and micros or seq + 1
 
     local chain = (seq == micros and microsText or int(seq)) .. ' ' .. prev .. ' '
     local version = row.version ~= '' and row.version or oldVersion
 
     redis.call('SET', row.update, chain .. version .. ' ' .. expiryText .. ' ' .. row.size .. ' ' .. row.message, 'PX', ttl)
-    redis.call(row.command, row.channel, 'u ' .. (epoch or '0') .. ' ' .. chain .. row.message)
+    redis.call(command, row.channel, 'u ' .. (epoch or '0') .. ' ' .. chain .. row.message)
   end
 
-  local last = #reply
+  local last = 6 * i - 2
   reply[last + 1], reply[last + 2] = outcome, seq
   reply[last + 3], reply[last + 4] = oldExpiry, oldSize
   reply[last + 5], reply[last + 6] = expiry, oldSize + growth
