@@ -42,8 +42,8 @@ func (s *Store) Get(ctx context.Context, tag string) (Snapshot, error) {
 	return s.read(ctx, s.call(tag, nil, 0, true))
 }
 
-// Read subscribes this node to a resource, and then returns its update and some users' grants. It counts those of the users
-// who are viewers as present for the next eight seconds. The update's text is left out if its seq is have.
+// Read subscribes this node to a resource, and then returns its update and some users' grants. Each of these users who is a
+// viewer counts as present for the next eight seconds. The update's text is left out if its seq is have.
 func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
 	err := s.o.Bus.FollowResource(ctx, tag)
 	if err != nil {

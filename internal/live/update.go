@@ -155,7 +155,8 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 var errNoDecision = errors.New("the script could not apply the limit")
 
 func (s *Store) readReply(batch []*Update, reply []int64) {
-	clock, places, wait, reset := reply[0], reply[1], reply[2], reply[3]
+	clock, places := reply[0], reply[1]
+	wait, reset := reply[2], reply[3]
 
 	var undecided error
 	if wait < 0 {
