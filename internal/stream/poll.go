@@ -22,6 +22,10 @@ const MaxPoll = 25 * time.Second
 // atOnce is how long a poll with wait 0 may take to read the log.
 const atOnce = 5 * time.Second
 
+// missedDelay is how long a missed frame waits for other frames. A node that is subscribed again also repairs its users
+// and checks their logins, and a client that was between two polls would not be told that its login has ended.
+const missedDelay = 3 * time.Second
+
 // AnswerPoll serves a client that polls: the answer to its one request holds the first
 // frames of a stream, as JSON, and ends the connection. It waits for them as every stream
 // does, at most for wait, and then answers 204. With wait 0 it answers at once, also
@@ -71,6 +75,7 @@ type pollAnswer struct {
 	frames []byte    // guarded by mu: JSON, each with a comma behind it
 	last   notify.ID // guarded by mu: where the client resumes from
 	live   bool      // guarded by mu: the next frame completes the answer
+	urgent bool      // guarded by mu: frames has one that should not wait
 	done   bool      // guarded by mu: the answer is complete
 	rest   []byte    // guarded by mu: what is not written yet of the answer
 }
@@ -82,7 +87,7 @@ func (a *pollAnswer) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0 && !a.done; {
 		rest = a.addLocked(rest)
 	}
-	if a.live && len(a.frames) > 0 {
+	if a.live && a.urgent {
 		a.answerLocked()
 	}
 	return len(p), nil
@@ -92,8 +97,13 @@ func (a *pollAnswer) Write(p []byte) (int, error) {
 func (a *pollAnswer) addLocked(p []byte) (rest []byte) {
 	kind, id := p[0], notify.ID(binary.BigEndian.Uint64(p[1:]))
 	end := recordHead + binary.BigEndian.Uint32(p[recordHead-4:])
-	if kind != recordPassing {
+	if kind == recordHello || kind == recordStored {
 		a.last = id
+	}
+	if kind == recordMissed {
+		a.sock().SetDeadline(time.Now().Add(missedDelay))
+	} else if kind != recordHello {
+		a.urgent = true
 	}
 	if frame := p[recordHead:end]; kind == recordHello {
 		a.hello = bytes.Clone(frame)
@@ -196,6 +206,7 @@ const (
 	recordHello   = 'h'
 	recordStored  = 's' // moves the client's position
 	recordPassing = 'p'
+	recordMissed  = 'm'
 )
 
 func (*pollFraming) Encode(m notify.Frame) []byte {
@@ -203,6 +214,8 @@ func (*pollFraming) Encode(m notify.Frame) []byte {
 	switch {
 	case m.Event == "hello":
 		kind = recordHello
+	case m.Event == "missed":
+		kind = recordMissed
 	case m.ID != 0 || m.Event == "gap":
 		kind = recordStored
 	}
