@@ -134,11 +134,19 @@ func TestTLSAndLogin(t *testing.T) {
 		newRig(t, server.URL, anyone).expect(delivery.Pause, 0) // an unknown certificate
 		open(strings.Replace(server.URL, mailtest.Login+"@", "", 1)).expect(delivery.Pause, 530)
 		wrong := open(strings.Replace(server.URL, "s3cret", "wr0ng", 1))
-		var all sync.WaitGroup
+		var all, underWay sync.WaitGroup
+		underWay.Add(20)
+		contacts := wrong.contacts
+		wrong.contacts = func(ctx context.Context, userID string) (Contact, error) {
+			underWay.Done()
+			underWay.Wait()
+			return contacts(ctx, userID)
+		}
 		for range 20 { // attempts that are under way share one login
 			all.Go(func() { _, _ = wrong.Send(t.Context(), hello("bo")) })
 		}
 		all.Wait()
+		wrong.contacts = contacts
 		if o := wrong.expect(delivery.Pause, 535); o.RetryAfter != 5*time.Second || wrong.Stats().FailedLogins != 1 {
 			t.Errorf("%+v, %+v", o, wrong.Stats())
 		}
