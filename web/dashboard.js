@@ -4,7 +4,7 @@
 import './channels.js';
 import { $, bytes, clock, count, counted, element, fill, millis, plural, sentence, span, withCode, zone } from './format.js';
 import './jobs.js';
-import { load } from './load.js';
+import { load, reason } from './load.js';
 import { report } from './nodes.js';
 import { onSearch } from './search.js';
 import { showStorage } from './storage.js';
@@ -231,7 +231,7 @@ async function poll() {
     const s = before && await load('stats.json');
     show(s && continues(s) ? s : await load('stats.json?history'));
   } catch (err) {
-    showState('bad', `this node does not respond (${err.message})`);
+    showState('bad', reason(err));
   } finally {
     setTimeout(poll, second);
   }

@@ -20,6 +20,18 @@ export async function load(path, options) {
 }
 
 /**
+ * isUnanswered reports whether a request has failed without a response of the gateway. 502 and 504 are a proxy's.
+ * @param {LoadError} error
+ */
+export const isUnanswered = ({ status }) => !status || status === 502 || status === 504;
+
+/**
+ * reason says why a request has failed, as a clause.
+ * @param {LoadError} error
+ */
+export const reason = (error) => (isUnanswered(error) ? `this node does not respond (${error.message})` : error.message);
+
+/**
  * watch shows a list again and again. It skips a hidden tab, because each request reads Redis.
  * @param {string} path @param {number} milliseconds @param {(list: any) => void} show
  */
@@ -27,7 +39,7 @@ export async function watch(path, milliseconds, show) {
   try {
     if (!document.hidden) show(await load(path));
   } catch (err) {
-    show({ problem: `this node does not respond (${/** @type {Error} */ (err).message})` });
+    show({ problem: reason(/** @type {LoadError} */ (err)) });
   } finally {
     setTimeout(watch, milliseconds, path, milliseconds, show);
   }

@@ -1,8 +1,8 @@
 // The page about one user: why notifications did not arrive. It reads explain.json for each search and
 // after a repair; otherwise what it shows stays as it is.
-import { $, element, withChannelLabels, withCode } from './format.js';
+import { $, element, sentence, withChannelLabels, withCode } from './format.js';
 import { onKey } from './key.js';
-import { load } from './load.js';
+import { isUnanswered, load } from './load.js';
 import { showProfile } from './profile.js';
 import { showRepairs } from './repairs.js';
 import { clearSearch, isAddress, onSearch, search } from './search.js';
@@ -27,7 +27,10 @@ function verdict(level, ...lines) {
   $('verdict').replaceChildren(...lines.map((line) => (typeof line === 'string' ? element('p', {}, ...prose(line)) : line)));
 }
 
-const fail = (error) => verdict('bad', error.status === 400 ? `The ${error.message}` : `The gateway did not respond: ${error.message}`);
+function fail(error) {
+  if (isUnanswered(error)) verdict('bad', `The gateway did not respond: ${error.message}`);
+  else verdict('bad', error.status === 400 ? `The ${error.message}` : sentence(error.message));
+}
 
 // upcoming returns the rows of the scheduled notifications, the latest first.
 const upcoming = ({ userId, scheduled }) => scheduled.map(({ id, deliverAt, kind, title, workspace, workspaceName, about, ref, attachments }) => ({
