@@ -16,6 +16,10 @@ var ledgerScript = lua.Script("live_ledger", "ledger.lua")
 const (
 	syncInterval = 100 * time.Millisecond // between two syncs of a busy node
 	maxLedgerAge = time.Second            // after which a write waits for a sync, and the memory limit is read again
+
+	// A write also waits for a sync once this node has added a fiftieth of the limit since the last one. Otherwise
+	// several nodes would each fill the same room.
+	unsyncedShare = 50
 )
 
 // ledger estimates the memory that live data takes. The data is in many hash slots, so its scripts only report their
@@ -30,6 +34,7 @@ type ledger struct {
 
 	syncedAt atomic.Int64 // Unix ns when a sync last began or ended
 	limit    atomic.Int64 // bytes; 0 means no limit
+	unsynced atomic.Int64 // bytes that this node has added since a sync last began
 
 	mu      sync.Mutex
 	pending map[int64]int64 // guarded by mu: the changes that are not in Redis yet, by expiry second
@@ -61,7 +66,11 @@ func (s *Store) StoredBytes() int64 {
 func (s *Store) CurrentBytes(ctx context.Context) int64 {
 	l := &s.ledger
 
-	if time.Since(time.Unix(0, l.syncedAt.Load())) > maxLedgerAge && l.syncing.TryLock() {
+	old := time.Since(time.Unix(0, l.syncedAt.Load())) > maxLedgerAge
+	limit := l.limit.Load()
+	behind := limit > 0 && l.unsynced.Load() > limit/unsyncedShare
+
+	if (old || behind) && l.syncing.TryLock() {
 		l.syncLocked(ctx)
 		l.syncing.Unlock()
 	}
@@ -95,6 +104,7 @@ func (l *ledger) replace(report []int64) {
 	l.total += report[3] - report[1]
 	l.mu.Unlock()
 
+	l.unsynced.Add(report[3] - report[1])
 	wakeup.Send(l.work)
 }
 
@@ -110,6 +120,7 @@ func (l *ledger) hasPending() bool {
 func (l *ledger) syncLocked(ctx context.Context) {
 	s := l.store
 
+	l.unsynced.Store(0)
 	l.syncedAt.Store(time.Now().UnixNano())
 	defer func() { l.syncedAt.Store(time.Now().UnixNano()) }()
 

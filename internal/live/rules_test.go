@@ -317,6 +317,14 @@ func TestLiveDataKeepsToATenthOfTheMemory(t *testing.T) {
 		count++
 	}
 
+	if got := update(g, count); got.Status != http.StatusTooManyRequests || !strings.Contains(got.Body, "backlog_full") {
+		t.Errorf("a new resource: %d %s", got.Status, got.Body)
+	}
+	await.True(t, "another node rejects a new resource", func() bool {
+		count++
+		return update(other, count).Status == http.StatusTooManyRequests
+	})
+
 	used := int64(0)
 	for _, key := range rdb.Keys(t.Context(), "live:*").Val() {
 		used += rdb.MemoryUsage(t.Context(), key, 0).Val()
@@ -325,13 +333,6 @@ func TestLiveDataKeepsToATenthOfTheMemory(t *testing.T) {
 		t.Errorf("%d updates take %d bytes", count, used)
 	}
 
-	if got := update(g, count); got.Status != http.StatusTooManyRequests || !strings.Contains(got.Body, "backlog_full") {
-		t.Errorf("a new resource: %d %s", got.Status, got.Body)
-	}
-	await.True(t, "another node rejects a new resource", func() bool {
-		count++
-		return update(other, count).Status == http.StatusTooManyRequests
-	})
 	if got := update(g, 0); got.Status != http.StatusOK {
 		t.Errorf("an existing resource: %d %s", got.Status, got.Body)
 	}
