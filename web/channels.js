@@ -14,6 +14,9 @@ import { isOld, showQueues } from './queues.js';
 /** @type {Record<string, string>} */
 const settings = { email: 'HERALD_SMTP_URL', mobile: 'HERALD_MOBILE_APPS_FILE', webhook: 'HERALD_WEBHOOK_URL' };
 
+/** @param {number} n @param {unknown} isPartial */
+const lowerBound = (n, isPartial) => n.toLocaleString() + (isPartial ? '+' : '');
+
 /** @param {number} paused @param {number} nodes */
 const pausedOn = (paused, nodes) => (paused < nodes ? `paused on ${paused} of ${nodes} nodes` : 'paused');
 
@@ -70,7 +73,7 @@ function failedCell(c) {
 function waitingCell({ nodes, waiting, queue }, atLeast) {
   if (!nodes && !waiting) return cell('Waiting', '');
 
-  const count = waiting === null ? '?' : waiting.toLocaleString() + (atLeast && waiting ? '+' : '');
+  const count = waiting === null ? '?' : lowerBound(waiting, atLeast && waiting);
   if (!queue?.waiting) return cell('Waiting', count);
 
   const queued = queue.waiting === waiting ? '' : `${queue.waiting.toLocaleString()} queued, `;
@@ -84,7 +87,7 @@ function row(c, { unreported, atLeast }) {
   return element('tbody', { role: 'rowgroup', data: { channel: c.name } }, element('tr', { role: 'row' },
     element('th', { scope: 'row', role: 'rowheader' }, element('b', {}, channelName(c.name))),
     cell('State', element('span', { className: 'level', data: { level } }, label)),
-    waitingCell(c, atLeast), failedCell(c), cell('Sent', c.nodes ? c.sent.toLocaleString() : ''),
+    waitingCell(c, atLeast), failedCell(c), cell('Sent', c.nodes ? lowerBound(c.sent, unreported) : ''),
     details(c, unreported)));
 }
 
@@ -107,19 +110,20 @@ function unusedText(unused) {
 }
 
 /** @param {List} list */
-function note({ channels, unreported, problem }) {
+function note({ channels, unreported, atLeast, problem }) {
   if (!channels) return `The channels cannot be read: ${problem}`;
   return [
     unreported ? `${unreported === 1 ? '1 node is' : `${unreported} nodes are`} not counted: no response, or an older version.` : '',
+    atLeast ? 'More messages wait than can be counted.' : '',
     problem ? `Waiting messages cannot be counted: ${problem}.` : '',
   ].join(' ').trim();
 }
 
 /**
  * problemOf says what is wrong with a channel, for the top of the page.
- * @param {Channel} c
+ * @param {Channel} c @param {List} list
  */
-const problemOf = (c) => [state(c)[0], c.trouble?.run && 'all recent messages have failed', c.waiting && `${c.waiting.toLocaleString()} waiting`].filter(Boolean).join(', ');
+const problemOf = (c, { atLeast }) => [state(c)[0], c.trouble?.run && 'all recent messages have failed', c.waiting && `${lowerBound(c.waiting, atLeast)} waiting`].filter(Boolean).join(', ');
 
 /**
  * update leaves a table alone that has not changed, and keeps the focus on its link otherwise.
@@ -157,7 +161,7 @@ function show(list) {
   $('not-due').hidden = !used.length && !list.notDue;
   fill($('channels-off'), ...withCode(unusedText(channels.filter((c) => isUnused(c, list)))));
   $('channels-note').textContent = note(list);
-  report('channels', channels.filter((c) => c.paused || c.trouble?.run).map((c) => [`${channelName(c.name)}:`, problemOf(c)]),
+  report('channels', channels.filter((c) => c.paused || c.trouble?.run).map((c) => [`${channelName(c.name)}:`, problemOf(c, list)]),
     list.problem ? [['Waiting messages cannot be counted', 'channels-note']] : []);
   showQueues(sendingOf(list));
 }

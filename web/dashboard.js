@@ -21,22 +21,22 @@ const rate = (pick) => (now, before) => {
   return a == null || b == null || b < a ? null : (b - a) / now.elapsed;
 };
 
-const info = (s) => s.redis.report.info;
+const info = (s) => (s.redis.up ? s.redis.report.info : null); // the report of a Redis that is down is old
 
 // A series has a label and a figure. If any value above zero is bad news, it also has a level: 'warn' or 'fail'.
 const charts = {
   'node-charts': [
     ['connections', 'Connections', count, [['open', value((s) => s.connections)], ['users', value((s) => s.users)]]],
     ['messages', 'Messages per second', count, [['delivered', rate((s) => s.delivered)], ['received', rate((s) => s.received)]]],
-    ['publishes', 'Notifications published per second', count, [
-      ['accepted', rate((s) => s.limiters.publish.allowed)],
-      ['over the rate limit', rate((s) => s.limiters.publish.denied), 'warn'],
-      ['accepted without checking the limit', rate((s) => s.limiters.publish.failedOpen), 'fail'],
+    ['publishes', 'Notifications per second', count, [
+      ['published', rate((s) => s.published)],
+      ['rejected', rate((s) => s.rejected), 'warn'],
+      ['requests accepted without checking the limit', rate((s) => s.limiters.publish.failedOpen), 'fail'],
     ]],
     ['attempts', 'Connection attempts per second', count, [
       ['accepted', rate((s) => s.limiters['connect-rate'].allowed)],
       ['asked to retry', rate((s) => s.limiters['connect-rate'].denied), 'warn'],
-      ['invalid credentials', rate((s) => s.limiters.connect.allowed + s.limiters.connect.denied), 'fail'],
+      ['invalid credentials, on any route', rate(({ limiters: { connect } }) => connect.allowed + connect.denied + connect.failedOpen), 'fail'],
     ]],
     ['memory', 'Memory', bytes, [['used', value((s) => s.memoryBytes)]]],
     ['repairs', 'Recovery of missed messages, per second', count, [['attempts', rate((s) => s.repairs)], ['recovered', rate((s) => s.repaired)], ['reported as missing', rate((s) => s.gaps), 'fail']]],
@@ -156,9 +156,10 @@ function showTables(s) {
   ]);
 }
 
-function aboutRedis({ up, embedded, ageSeconds, report: { info: i } }) {
+function aboutRedis({ up, embedded, ageSeconds, report: { info: i, silentServers } }) {
   if (embedded) return 'Built into this node for trying Herald out, so its data is lost on exit. Set REDIS_URL to keep it, and to run several nodes.';
   if (!up) return `Redis does not respond. These figures are ${span(ageSeconds)} old.`;
+  if (silentServers) return `These figures are partial, because some primaries do not respond: ${silentServers.join(', ')}.`;
   return i ? `${i.product || i.version}, ${i.role}, running for ${span(i.uptimeNanoseconds / 1e9)}.` : 'Redis does not allow the INFO command.';
 }
 
@@ -167,12 +168,18 @@ function memoryLimit({ maxMemoryBytes }) {
   return maxMemoryBytes ? ` of ${bytes(maxMemoryBytes)}` : ', no limit';
 }
 
+function persistence({ aofEnabled }, config) {
+  if (aofEnabled) return `append-only file${config ? `, ${config.appendFsync}` : ''}`;
+  if (!config) return 'no append-only file; Redis does not say whether it takes snapshots';
+  return config.save ? 'snapshots' : 'none';
+}
+
 // infoFigures are what INFO tells.
 function infoFigures(i, config) {
   return [
     ['memory', `${bytes(i.usedMemoryBytes)}${memoryLimit(i)}, ${i.maxMemoryPolicy}`],
     ...counted([['keys', i.keys], ['keys that will expire', i.expiringKeys], ['keys evicted', i.evictedKeys], ['keys expired', i.expiredKeys]]),
-    ['persistence', i.aofEnabled ? `append-only file${config ? `, ${config.appendFsync}` : ''}` : config?.save ? 'snapshots' : 'none'],
+    ['persistence', persistence(i, config)],
     ...(i.replicas ?? []).map((r) => [`replica ${r.addr}`, `${r.state}, ${bytes(r.lagBytes)} and ${r.lagNanoseconds / 1e9} s behind`]),
   ];
 }
@@ -190,7 +197,8 @@ function showRedis({ redis }) {
   ], 'Redis has reported nothing.');
   const slow = (slowLog?.entries ?? []).slice(0, 10);
   const longest = Math.max(...slow.map((e) => e.tookNanoseconds / 1e6));
-  $('slow-count').textContent = slow.length ? `${plural(slow.length, 'recent slow command')}, the longest took ${millis(longest)}` : 'No command has taken 10 ms or longer';
+  const noneText = slowLog ? 'The slow log has no command of 10 ms or longer' : 'The slow log cannot be read';
+  $('slow-count').textContent = slow.length ? `${plural(slow.length, 'recent slow command')}, the longest took ${millis(longest)}` : noneText;
   rows('slow', slow.map((e) => [clock(Date.parse(e.at)), millis(e.tookNanoseconds / 1e6), `${e.command} ${e.key ?? ''}`, e.client ?? '']), 'none');
 }
 

@@ -1,7 +1,7 @@
 // The dashboard's overview: what is wrong, and every node of the cluster. It polls /nodes.json, for
 // which the gateway asks all nodes.
 import { $, bytes, clock, count, element, fill, group, moment, plural, sentence, span, withCode } from './format.js';
-import { load } from './load.js';
+import { load, reason } from './load.js';
 
 const second = 1000;
 const every = 2 * second;
@@ -22,6 +22,7 @@ const order = Object.keys(states);
 const recent = 600 * second; // after that a node's death is no problem any more
 
 let shown = []; // nodes
+let outdated = false; // Redis cannot be read, so there may be further nodes
 const problems = {}; // by source: who has a problem, which one, and 'warn' if nothing fails yet
 let headline = { text: 'Checking the nodes…', level: 'none' };
 
@@ -75,34 +76,40 @@ const labels = (nodes) => nodes.slice(0, 5).map(label).join(', ') + (nodes.lengt
 function rates(now, before) {
   if (!now || now.startedAt !== before?.startedAt) return {};
   const seconds = Math.max((Date.parse(now.at) - Date.parse(before.at)) / second, 0.001);
-  return Object.fromEntries(['delivered', 'published', 'cpuSeconds'].map((name) => [name, (now[name] - before[name]) / seconds]));
+  return Object.fromEntries(['delivered', 'published', 'rejected', 'cpuSeconds'].map((name) => [name, (now[name] - before[name]) / seconds]));
 }
 
 // update takes over the nodes to show, the worst first.
 function update(nodes) {
   const before = new Map(shown.map((n) => [n.name, n]));
+  const now = Date.parse(nodes[0].figures?.at) || Date.now(); // the browser's clock may be wrong
   for (const n of nodes) {
     n.rates = rates(n.figures, before.get(n.name)?.figures);
-    if (n.state === 'lost') Object.assign(n, Date.now() - Date.parse(n.died) < recent ? {} : { state: 'past' }, { detail: `has been down since ${clock(Date.parse(n.died))}: it crashed, was killed, or hangs` });
+    if (n.state === 'lost') Object.assign(n, now - Date.parse(n.died) < recent ? {} : { state: 'past' }, { detail: `has been down since ${clock(Date.parse(n.died))}: it crashed, was killed, or hangs` });
     else if (n.died) n.detail ??= `is running again after it went down at ${clock(Date.parse(n.died))}`;
   }
   shown = nodes;
   shown.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || label(a).localeCompare(label(b)));
 }
 
+const inState = (...names) => shown.filter((n) => names.includes(n.state)).length;
+const running = () => shown.filter((n) => n.state !== 'lost' && n.state !== 'past');
+
 // summary says how many nodes are ready.
 function summary() {
-  const dead = shown.filter((n) => n.state === 'lost').length;
-  const nodes = shown.filter((n) => n.state !== 'lost' && n.state !== 'past');
-  const [ready, all] = [nodes.filter((n) => n.state === 'ready').length, nodes.length];
-  const level = ready === all && !dead ? 'ok' : 'wait';
-  const versions = new Set(nodes.map((n) => n.version).filter(Boolean)).size;
-  let text = `${ready || 'None'} of ${all} nodes ${ready === 1 ? 'is' : 'are'} ready`;
-  if (ready === all) text = all === 1 ? `${dead ? '1' : 'The'} node is ready` : `${all === 2 ? 'Both' : `All ${all}`} nodes are ready`;
-  else if (all === 1) text = 'The node is not ready';
-  if (dead) text += `, ${dead} ${dead === 1 ? 'is' : 'are'} down`;
+  const [ready, dead, unknown, past] = [inState('ready'), inState('lost'), inState('unknown', 'old'), inState('past')];
+  const all = shown.length - past;
+  const versions = new Set(running().map((n) => n.version).filter(Boolean)).size;
+  const are = (n) => (n === 1 ? 'is' : 'are');
+
+  let text = `${ready || 'None'} of ${all} nodes ${are(ready)} ready`;
+  if (all === 1 && !past) text = ready ? 'The node is ready' : 'The node is not ready';
+  else if (ready === all) text = past ? `${plural(all, 'node')} ${are(all)} ready` : `${all === 2 ? 'Both' : `All ${all}`} nodes are ready`;
+  if (unknown) text += `, ${unknown} cannot be asked`;
+  if (dead) text += `, ${dead} ${are(dead)} down`;
+  if (past) text += `, ${past} went down earlier`;
   if (versions > 1) text += `, with ${versions} versions`;
-  return { text, level };
+  return { text, level: ready === all ? 'ok' : 'wait' };
 }
 
 // grouped names the nodes with the same problem together.
@@ -117,7 +124,7 @@ function pausedSending() {
   const paused = shown.filter((n) => n.sendingPaused);
   if (!paused.length) return [];
 
-  const senders = shown.filter((n) => !n.sendingPaused && n.state !== 'lost' && n.state !== 'past');
+  const senders = running().filter((n) => !n.sendingPaused);
   const effect = senders.length ? `Still sending: ${labels(senders)}.` : 'Emails, push notifications, badges, webhooks and messages on custom channels are queued, but not sent.';
   return [['Sending is paused', `HERALD_SENDING=paused is set on ${labels(paused)}. ${effect} To resume, restart with HERALD_SENDING=on.`, 'warn']];
 }
@@ -163,9 +170,10 @@ export const pausedBySetting = (channel) => shown.filter((n) => n.sendingPaused 
 // columns are the figures of a node. The last value says that they can be added up.
 const columns = [
   ['Connections', (n) => n.figures.connections, count, true],
-  ['Users', (n) => n.figures.users, count, true],
+  ['Users', (n) => n.figures.users, count], // a user may be on several nodes
   ['Delivered/s', (n) => n.rates.delivered, count, true],
   ['Published/s', (n) => n.rates.published, count, true],
+  ['Rejected/s', (n) => n.rates.rejected, count, true],
   ['CPU', (n) => n.rates.cpuSeconds / n.figures.processors, (share) => `${(100 * share).toFixed(0)} %`],
   ['Memory', (n) => n.figures.memoryBytes, bytes, true],
   ['Receives for', (n) => n.figures.routing, (routing) => (routing === 'user' ? 'its users' : 'all users')],
@@ -177,32 +185,56 @@ const row = (...cells) => element('tr', { role: 'row' }, ...cells);
 const known = (v) => v !== undefined && !Number.isNaN(v);
 const figure = ([title, pick, format], n) => cell(title, n.figures && known(pick(n)) ? format(pick(n)) : '');
 
-const sum = (pick) => shown.filter((n) => n.figures).reduce((all, n) => all + (pick(n) ?? 0), 0);
+// reported returns a figure of each running node that has told it.
+const reported = (pick) => running().filter((n) => n.figures).map(pick).filter(known);
+
+// sum adds up a figure. A plus sign says that some nodes are missing from it.
+function sum(pick, format = count) {
+  const values = reported(pick);
+  if (!values.length) return '–';
+
+  const isPartial = outdated || values.length < running().length;
+  return format(values.reduce((a, b) => a + b)) + (isPartial ? '+' : '');
+}
+
+// partialNote explains the plus signs. It ignores a node whose rates only need a second poll.
+function partialNote() {
+  const all = running().length;
+  const responding = reported((n) => n.figures.connections).length;
+  const counting = reported((n) => n.figures.published).length;
+
+  if (responding < all) return `Partial figures: only ${responding} of ${all} running nodes can be counted.`;
+  if (outdated) return 'Partial figures: without Redis, this node cannot find any other nodes.';
+  if (counting < all) return `Partial figures: only ${counting} of ${all} nodes count notifications, because the others run an older version.`;
+  return '';
+}
 
 // showLoad fills the figures beside the verdict. A rate needs two polls.
 function showLoad() {
-  const hasRate = shown.some((n) => known(n.rates.published));
-  const expected = shown.filter((n) => n.state !== 'past');
-
-  $('all-connections').textContent = count(sum((n) => n.figures.connections));
-  $('all-published').textContent = hasRate ? count(sum((n) => n.rates.published)) : '–';
-  $('all-ready').textContent = `${expected.filter((n) => n.state === 'ready').length} of ${expected.length}`;
+  $('all-connections').textContent = sum((n) => n.figures.connections);
+  $('all-published').textContent = sum((n) => n.rates.published);
+  $('all-rejected').textContent = sum((n) => n.rates.rejected);
+  $('all-rejected').classList.toggle('late', shown.some((n) => n.rates.rejected > 0));
+  $('all-ready').textContent = `${inState('ready')} of ${shown.length - inState('past')}`;
+  $('partial').textContent = partialNote();
 }
 
 // showLive fills the line about live resources, once a node has served one. It leaves out the number of resources,
 // because several nodes may count the same one.
 function showLive() {
-  const watches = plural(sum((n) => n.figures.live?.watches), 'open subscription');
-  const updates = plural(sum((n) => n.figures.live?.updates), 'update');
+  const liveSum = (name, noun) => {
+    const n = reported(({ figures }) => figures.live?.[name]).reduce((a, b) => a + b, 0);
+    return (outdated || running().some(({ figures }) => !figures) ? 'at least ' : '') + plural(n, noun);
+  };
 
   $('live').hidden = !shown.some((n) => n.figures?.live);
-  $('live').textContent = `Live resources: ${watches}, and ${updates} since the nodes started.`;
+  $('live').textContent = `Live resources: ${liveSum('watches', 'open subscription')}, and ${liveSum('updates', 'update')} since the nodes started.`;
 }
 
 function total() {
   return element('tbody', { role: 'rowgroup', className: 'total' }, row(
     element('th', { scope: 'row', role: 'rowheader' }, 'Total'), cell('State', ''),
-    ...columns.map(([title, pick, format, adds]) => cell(title, adds ? format(sum(pick)) : '')), cell('Version', ''),
+    ...columns.map(([title, pick, format, adds]) => cell(title, adds ? sum(pick, format) : '')), cell('Version', ''),
   ));
 }
 
@@ -226,8 +258,9 @@ function body(n) {
   return element('tbody', { role: 'rowgroup' }, ...rows);
 }
 
-function show(nodes) {
-  update(nodes);
+function show(list) {
+  update(list.nodes);
+  outdated = list.outdated;
   headline = summary();
   delete problems.page;
   report('nodes', [...incidents(), ...grouped(), ...pausedSending(), ...fullPools()]);
@@ -243,11 +276,12 @@ let answered = Date.now();
 
 async function poll() {
   try {
-    show((await load('nodes.json')).nodes);
+    show(await load('nodes.json'));
     answered = Date.now();
   } catch (err) {
     headline = { text: 'The current state is not known', level: 'wait' };
-    report('page', [['This dashboard', `has had no response from its node since ${clock(answered)} (${err.message}). The figures below are out of date.`]]);
+    report('page', [['This dashboard', `has had no new figures since ${clock(answered)}: ${reason(err)}. The figures below are out of date.`]]);
+    for (const figure of document.querySelectorAll('.load dd')) figure.textContent = '–';
   } finally {
     setTimeout(poll, every);
   }

@@ -96,7 +96,7 @@ function show({ paused: isPaused = paused, notDue, channels, recent: counted = [
 
   $('pause').toggleAttribute('disabled', paused);
   $('resume').hidden = !paused && !withoutFlows?.channelPaused; // resuming also makes a paused channel probe
-  if (!problem) $('not-due').textContent = notDueText(notDue);
+  $('not-due').textContent = notDueText(notDue ?? withoutFlows?.notDue);
   $('backlog-cause').textContent = cause();
   showFlows(queues, recent, (flow) => act(() => discardAndOfferResume(flow)));
   $('queues-note').textContent = note(problem);

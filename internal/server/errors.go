@@ -238,6 +238,7 @@ func (s *Server) logOutage(c *fiber.Ctx, p *problem, err error) {
 
 func (s *Server) answerProblem(c *fasthttp.RequestCtx, p *problem) {
 	s.errorCounts.count(p.status)
+	s.countRejectedRequest(c)
 	if p.retryAfter > 0 {
 		c.Response.Header.Set("Retry-After", strconv.Itoa(p.retryAfter))
 	}

@@ -94,6 +94,7 @@ func (s *Server) Counters() admin.Counters {
 	return admin.Counters{
 		Started: s.started, Refused: s.errorCounts.byStatus(), Cookies: s.cookieRefusals.byReason(), Panics: s.panics.Load(), Overloaded: s.overloaded.Load(),
 		Tickets:   map[string]uint64{"accepted": s.ticketCounts.accepted.Load(), "refused": s.ticketCounts.refused.Load()},
+		Rejected:  s.rejected.Load(),
 		Pipelined: s.pipelined.Load(),
 		Resumes:   s.Streams.Resumes(),
 	}

@@ -106,11 +106,16 @@ func (s *Server) publish(c *fiber.Ctx, r *publishing.Request, wait time.Duration
 		if wait > 0 {
 			published = receipts[0].ID
 		}
+		s.countRejectedReceipts(receipts)
 		return render(r, receipts)
 	}
 	out, err := s.Publisher.Publish(s.ctx, client(c), r)
 	if err = s.published(c, out, err); err != nil {
+		c.Locals(recipientsKey{}, countRecipients(r.Items...))
 		return err
+	}
+	if !out.Replayed {
+		s.countRejectedItems(r.Items)
 	}
 	if wait > 0 {
 		acknowledged := published != 0 && s.awaitAck(r.Items[0].UserID, published, wait)

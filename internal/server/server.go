@@ -130,6 +130,7 @@ type Server struct {
 	outage  redisx.Throttle // of log lines
 
 	errorCounts    errorCounts
+	rejected       atomic.Uint64 // notifications; see rejected.go
 	overloaded     atomic.Uint64 // publishes that would have waited too long
 	arrivals       atomic.Uint64 // see Arrivals
 	pipelined      atomic.Uint64 // pipelined requests that fair has delayed

@@ -164,8 +164,10 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 	if draining && !(over == overSSE && asksForEvents(c)) {
 		return a, errDraining
 	}
-	if retryAfter := s.Rate.Full(); over != overPolls && retryAfter > 0 { // enter counts the client later
-		return a, tooManyConnects(retryAfter)
+	if over != overPolls {
+		if retryAfter := s.Rate.Full(); retryAfter > 0 { // enter counts the client later
+			return a, tooManyConnects(retryAfter)
+		}
 	}
 	v, err := s.visit(c, rule, over)
 	if err != nil {

@@ -80,6 +80,7 @@ func TestDashboard(t *testing.T) {
 	other.Kill()
 	p.await("the node that died", textOf("verdict")+`.includes("has been down since")`)
 	p.await("the number of problems as the headline", `document.querySelector("#verdict p").textContent === "2 problems"`)
+	p.await("that it still counts", textOf("verdict")+`.endsWith("1 of 2 nodes is ready, 1 is down.")`)
 	p.picture("dashboard-broken.png")
 	for _, f := range p.axe() {
 		t.Errorf("the page with problems: %s", f)
@@ -132,6 +133,61 @@ func TestDashboardOfThreeNodesWithoutEmail(t *testing.T) {
 	p.await("still at most 1,600 pixels", `document.documentElement.scrollHeight <= 1600`)
 	p.await("the nodes' log lines, folded", `document.querySelectorAll("#internals #warnings li").length === 3`)
 	p.picture("dashboard-data-lost.png")
+}
+
+func TestIntegrationDashboardSaysWhichFiguresArePartial(t *testing.T) {
+	t.Parallel()
+	r := redistest.StartAlone(t)
+
+	var nodes []*gatewaytest.Gateway
+	for range 3 {
+		g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), rarePings)...)
+		connectAs(t, g, "alice")
+		nodes = append(nodes, g)
+	}
+
+	p := startBrowser(t, nodes[0]).openAt(nodes[0].AdminURL + "/")
+	totalOf := func(title string) string {
+		return `document.querySelector("#nodes .total [data-title='` + title + `']").textContent`
+	}
+	p.await("complete figures", textOf("all-connections")+` === "3" && `+textOf("all-published")+` === "0" && `+textOf("partial")+` === ""`)
+	p.await("that one user does not count as three", totalOf("Users")+` === ""`)
+
+	eventually(t, "rejections, apart from notifications", func() bool {
+		nodes[1].Backend("POST", "/notify", `{"userId":"alice"}`)
+		return p.holds(`Number(` + textOf("all-rejected") + `) > 0 && ` + textOf("all-published") + ` === "0"`)
+	})
+
+	// A node of release 0.13.0 reports neither figure.
+	p.run(`void (window.realFetch = fetch, window.fetch = async (url, options) => {
+		const response = await realFetch(url, options);
+		if (!url.pathname.endsWith("nodes.json")) return response;
+		const list = await response.json();
+		Object.assign(list.nodes[1].figures, {published: undefined, rejected: undefined});
+		return Response.json(list);
+	})`)
+	p.await("that an older node is left out", textOf("all-published")+` === "0+" && `+textOf("all-connections")+` === "3"`)
+	p.awaitShown("partial", "only 2 of 3 nodes count notifications")
+	p.run(`void (window.fetch = realFetch)`)
+
+	nodes[2].Kill()
+	p.await("the dead node", textOf("verdict")+`.includes("2 of 3 nodes are ready, 1 is down")`)
+	p.await("complete figures without it", textOf("all-connections")+` === "2" && `+textOf("partial")+` === ""`)
+
+	r.Kill()
+	p.do(chromedp.Reload())
+	p.await("a partial total", textOf("all-connections")+` === "1+" && `+totalOf("Connections")+` === "1+"`)
+	p.awaitShown("partial", "only 1 of 2 running nodes")
+	p.await("the dead node, still", textOf("verdict")+`.includes("has been down since") && `+textOf("all-ready")+` === "0 of 3"`)
+	p.await("no old figure of the queues", textOf("not-due")+` === ""`)
+	p.lookAtAdmin("dashboard-partial", "light", 1280)
+	p.lookAtAdmin("dashboard-partial-phone", "dark", 360)
+
+	// A response that names a cause is not an outage.
+	p.run(`void (window.fetch = async () => new Response("this key lacks the scope support", {status: 403}))`)
+	p.awaitShown("verdict", "this key lacks the scope support")
+	p.await("no old total", textOf("all-connections")+` === "–"`)
+	p.await("no claim of an outage", textOf("state")+` === "this key lacks the scope support"`)
 }
 
 func TestDashboardAddsUpLiveResourcesOnceTheyAreUsed(t *testing.T) {

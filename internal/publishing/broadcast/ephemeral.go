@@ -102,11 +102,13 @@ func (b *Broadcasts) deliverEphemeral(ctx context.Context, cork *hub.Cork, paylo
 		for i := range drafts {
 			switch d := &drafts[i]; {
 			case d.Skip != 0:
+				continue
 			case d.Quiet:
 				cork.Deliver(d.UserID, quiet)
 			default:
 				cork.Deliver(d.UserID, frame)
 			}
+			b.broker.CountPublished()
 		}
 		cork.Uncork()
 	}

@@ -114,6 +114,7 @@ type Broker struct {
 	replicas *redisx.Replicas // static
 
 	unflushed unflushed
+	published atomic.Uint64 // see Published
 
 	lacksExpireNX atomic.Bool  // a server has rejected that option of PEXPIRE
 	inherited     atomic.Int32 // inheritedNone, inheritedUnknown or inheritedFound

@@ -12,6 +12,10 @@ func (b *Broker) reportDecisions(r *request, ran bool, at int64) {
 		if ran && !r.replayed && !r.admission.Denied() && !one.Repeated && !one.LeftOut && one.Err == nil {
 			b.preferences.Decided(&r.drafts[i], one.ID, one.Skip, one.quiet)
 
+			if one.Skip == 0 {
+				b.CountPublished()
+			}
+
 			if one.ID != 0 && planned(&r.drafts[i]) && b.o.StoredFallback != nil {
 				b.o.StoredFallback(&r.drafts[i], at)
 			}

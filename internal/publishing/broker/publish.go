@@ -80,6 +80,13 @@ func (b *Broker) Publish(ctx context.Context, drafts []notify.Draft, idem Idempo
 	return j.Receipts, j.Replayed, err
 }
 
+// Published returns how many notifications this node has published, once for each recipient. It leaves out
+// replays, and those that a recipient's preferences have skipped.
+func (b *Broker) Published() uint64 { return b.published.Load() }
+
+// CountPublished adds one to Published. Others call it for the copies of an ephemeral broadcast, which bypass the broker.
+func (b *Broker) CountPublished() { b.published.Add(1) }
+
 // Admission is admit's answer to one publish, which costs 1.
 type Admission struct {
 	Asked   bool     // false: admit gave no answer, and the publish was let through

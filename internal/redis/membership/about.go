@@ -110,26 +110,20 @@ func (m *Membership) bury(ctx context.Context, name string) error {
 }
 
 // Lost returns the nodes that died in the last hour, the last one first. It has neither those that
-// stopped as they should, nor those that were only paused.
+// stopped as they should, nor those that were only paused. With an error, it returns the ones that it last knew of.
 func (m *Membership) Lost(ctx context.Context) (lost []About, err error) {
 	all, err := m.abouts(ctx)
-	if err != nil {
-		return nil, err
-	}
 	alive := map[string]bool{}
 	for _, name := range append(m.living(), m.Name()) {
 		alive[identity(name)] = true
 	}
 	for name, a := range all {
-		if a.Died.IsZero() && m.Dead(name) {
-			a.Died = time.Now() // it is not buried yet
-		}
 		if !a.Died.IsZero() && time.Since(a.Died) <= remembered && !alive[identity(name)] {
 			lost = append(lost, a)
 		}
 	}
 	slices.SortFunc(lost, func(a, b About) int { return b.Died.Compare(a.Died) })
-	return lost, nil
+	return lost, err
 }
 
 // names returns all names that this node has had.
@@ -153,14 +147,23 @@ func identity(name string) string {
 }
 
 // abouts reads what the nodes have told about themselves, by name. Those of older versions tell
-// nothing.
+// nothing. With an error, it returns what was last read. The caller must not change the map.
 func (m *Membership) abouts(ctx context.Context) (map[string]About, error) {
-	records, err := m.records(ctx)
+	_, err := m.records(ctx)
+	return *m.lastRead.Load(), err
+}
+
+// remember keeps the records for an outage of Redis. Run reads them whenever a node has come or gone.
+func (m *Membership) remember(records map[string]record) {
 	all := make(map[string]About, len(records))
 	for name, r := range records {
+		if r.Died.IsZero() && m.Dead(name) {
+			r.Died = time.Now() // it is not buried yet
+		}
 		all[name] = r.About
 	}
-	return all, err
+
+	m.lastRead.Store(&all)
 }
 
 func (m *Membership) records(ctx context.Context) (map[string]record, error) {
@@ -177,5 +180,6 @@ func (m *Membership) records(ctx context.Context) (map[string]record, error) {
 			all[name] = a
 		}
 	}
+	m.remember(all)
 	return all, nil
 }

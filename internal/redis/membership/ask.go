@@ -37,7 +37,7 @@ type Function func(ctx context.Context, args []byte) (body []byte, err error)
 // Answer is one node's answer.
 type Answer struct {
 	Node  string // its name; see Membership.Name
-	About About  // zero if its version does not tell it, or Redis does not answer
+	About About  // zero if its version does not tell it, or it has not been read before an outage of Redis
 	Self  bool   // it is this node
 	Body  []byte
 	Err   error // ErrSilent, ErrOld, redisx.ErrUnavailable, or what Function has returned

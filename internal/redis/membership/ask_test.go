@@ -174,6 +174,32 @@ func TestDeadNodesAreLost(t *testing.T) {
 	}
 }
 
+// Nobody asks before the outage, as when an operator opens the dashboard because of it.
+func TestNodesAreRememberedWhileRedisIsDown(t *testing.T) {
+	server := redistest.StartAlone(t)
+	direct := client(t, server.Addr)
+	a := joinWith(t, client(t, server.Addr), "a", Options{Shared: Shared{}})
+	joinWith(t, client(t, server.Addr), "b", Options{About: About{Host: "host-of-b"}})
+	direct.HSet(t.Context(), a.aboutKey(), "killed", `{"host":"host-of-killed"}`)
+	direct.HSet(t.Context(), a.nodesKey(), "killed", 7)
+
+	await.True(t, "a to notice both", func() bool {
+		known := *a.lastRead.Load()
+		return !known["killed"].Died.IsZero() && known["b"].Host != ""
+	})
+	server.Kill()
+
+	lost, err := a.Lost(t.Context())
+	if err == nil || !slices.Equal(hosts(lost), []string{"host-of-killed"}) {
+		t.Errorf("lost: %v, %v", hosts(lost), err)
+	}
+
+	answers := a.Ask(t.Context(), "who", nil)
+	if len(answers) != 2 || answers[1].About.Host != "host-of-b" || answers[1].Err == nil {
+		t.Errorf("answers: %+v", answers)
+	}
+}
+
 func TestANodeIsAskedBeforeItsFirstHeartbeatIsSeen(t *testing.T) {
 	server := redistest.Start(t)
 	o := Options{Every: time.Hour, Patience: 2 * time.Minute}

@@ -64,6 +64,7 @@ type Membership struct {
 	shared atomic.Pointer[Shared] // Options.Shared, or what SetShared has set
 
 	ceilings atomic.Pointer[[]capacity.ReachedLimit] // what SetCeilings has set
+	lastRead atomic.Pointer[map[string]About]        // see abouts; the map is never changed
 
 	mu        sync.Mutex
 	name      string           // guarded by mu: of this node at present
@@ -113,6 +114,7 @@ func New(rdb redisx.Commands, node string, o Options) *Membership {
 	m := &Membership{
 		rdb: rdb, node: node, o: o, wake: make(chan struct{}, 1), asking: newAsking(), name: node, lives: 1, others: map[string]*peer{},
 	}
+	m.remember(nil)
 	m.SetShared(o.Shared)
 	m.SendStatus(func() int { return 0 })
 	return m

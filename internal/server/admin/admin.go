@@ -8,6 +8,8 @@
 //
 // The dashboard's figures count:
 //
+//   - published: notifications per recipient, when they reach the log or the sockets; not replays or skipped ones
+//   - rejected: notifications per recipient that got an error; a request that was not read counts as one
 //   - sent: messages per device, since each running node started
 //   - failed: entries in the list of failures; below it the running nodes' count, if that is higher
 //   - waiting: queued messages, retries and open digests; not fallbacks before their delay, or in quiet hours
@@ -71,6 +73,7 @@ type Counters struct {
 	Cookies map[string]uint64 // refused session cookies, by reason
 	Panics  uint64            // recovered panics
 
+	Rejected   uint64                // notifications, once for each recipient
 	Overloaded uint64                // publishes refused because they would have waited too long
 	Pipelined  uint64                // pipelined requests whose answers were delayed
 	Resumes    histogram.Counts[int] // messages that returning clients had missed

@@ -22,6 +22,8 @@ type sample struct {
 	At          time.Time            `json:"at"`
 	Connections int                  `json:"connections"`
 	Users       int                  `json:"users"`
+	Published   uint64               `json:"published"`
+	Rejected    uint64               `json:"rejected"`
 	Delivered   uint64               `json:"delivered"`
 	Received    uint64               `json:"received"`
 	Repairs     uint64               `json:"repairs"`
@@ -50,6 +52,7 @@ func (a *Admin) sample() sample {
 	hub := a.Hub.Stats()
 	s := sample{
 		At: time.Now(), Delivered: hub.Delivered, Received: a.Broker.Bus().SubscriptionStats().ForUsers,
+		Published: a.Broker.Published(), Rejected: a.Server.Counters().Rejected,
 		Repairs: hub.Repairs, Repaired: hub.Repaired, Gaps: hub.Gaps, MemoryBytes: goMemory(), Limiters: a.decisions(),
 	}
 	s.Connections, s.Users = a.Hub.Count()

@@ -38,11 +38,14 @@ type figures struct {
 	Connections int     `json:"connections"`
 	Users       int     `json:"users"`
 	Delivered   uint64  `json:"delivered"`
-	Published   uint64  `json:"published"`   // notifications that the publish limit has admitted
 	MemoryBytes uint64  `json:"memoryBytes"` // that the Go runtime holds from the system
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	Processors  int     `json:"processors"` // that the node can use
 	Routing     string  `json:"routing"`    // pattern or user
+
+	// Notifications, once for each recipient. Both are nil for a node of release 0.13.0, which counts requests.
+	Published *uint64 `json:"published,omitempty"`
+	Rejected  *uint64 `json:"rejected,omitempty"`
 
 	Channels map[string]delivery.Report `json:"channels"` // those of the node, by name
 	Ceilings []capacity.ReachedLimit    `json:"ceilings,omitempty"`
@@ -55,17 +58,14 @@ type figures struct {
 }
 
 func (a *Admin) figures() figures {
+	counters := a.Server.Counters()
 	f := figures{
-		At: time.Now(), StartedAt: a.Server.Counters().Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
+		At: time.Now(), StartedAt: counters.Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
 		MemoryBytes: goMemory(), CPUSeconds: processors.Used().Seconds(), Processors: processors.Most(),
 		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(), Channels: a.reports(),
-		Live: a.featureStats()["live"],
+		Live: a.featureStats()["live"], Published: new(a.Broker.Published()), Rejected: new(counters.Rejected),
 	}
 	f.Connections, f.Users = a.Hub.Count()
-	if l := a.Limits["publish"]; l != nil {
-		st := l.Stats()
-		f.Published = st.Allowed + st.FailedOpen
-	}
 	for _, m := range a.Modules {
 		if m.Ceilings != nil {
 			f.Ceilings = append(f.Ceilings, m.Ceilings()...)
@@ -106,19 +106,16 @@ type nodeState struct {
 }
 
 // nodes is GET /nodes.json: all nodes of the cluster, each asked now, and those that died in the last
-// hour.
+// hour. While Redis cannot be read, the list has the nodes that this one last knew of, and "outdated" is true.
 func (a *Admin) nodes(w http.ResponseWriter, r *http.Request) {
 	hears := a.Broker.Bus().Hears()
 	list := []nodeState{}
 	for _, answer := range a.Members.Ask(r.Context(), figuresQuestion, nil) {
 		list = append(list, newNodeState(answer, hears))
 	}
-	if hears {
-		if lost, err := a.Members.Lost(r.Context()); err == nil {
-			list = addLost(list, lost)
-		}
-	}
-	a.answerJSON(w, r, map[string]any{"nodes": list})
+
+	lost, err := a.Members.Lost(r.Context())
+	a.answerJSON(w, r, map[string]any{"nodes": addLost(list, lost), "outdated": err != nil})
 }
 
 // addLost adds nodes that have died, the last one first, unless another runs in their place.
@@ -147,6 +144,9 @@ func newNodeState(a membership.Answer, hears bool) nodeState {
 	}
 	if f.Warning != nil && !f.Warning.MessageOnly {
 		f.Warning = nil
+	}
+	if f.Rejected == nil {
+		f.Published = nil
 	}
 
 	switch {

@@ -60,7 +60,7 @@ func Live(store *live.Store, watches *watch.Dispatcher) module.Module {
 		},
 		Stats: func(fields map[string]any) {
 			updates, _ := store.Counts()
-			if stats := watches.Stats(); updates > 0 || stats.Sent > 0 {
+			if stats := watches.Stats(); updates > 0 || stats.Sent > 0 || stats.Watches > 0 {
 				fields["live"] = map[string]any{"resources": stats.Resources, "watches": stats.Watches, "updates": updates}
 			}
 		},
