@@ -180,7 +180,7 @@ func TestIntegrationDashboardSaysWhichFiguresArePartial(t *testing.T) {
 	p.awaitShown("partial", "only 1 of 2 running nodes")
 	p.await("the dead node, still", textOf("verdict")+`.includes("has been down since") && `+textOf("all-ready")+` === "0 of 3"`)
 	p.await("no old figure of the queues", textOf("not-due")+` === ""`)
-	p.lookAtAdmin("dashboard-partial", "light", 1280)
+	p.lookAtAdmin("dashboard-partial", "light", 1000) // about the narrowest that has a table
 	p.lookAtAdmin("dashboard-partial-phone", "dark", 360)
 
 	// A response that names a cause is not an outage.
@@ -188,6 +188,15 @@ func TestIntegrationDashboardSaysWhichFiguresArePartial(t *testing.T) {
 	p.awaitShown("verdict", "this key lacks the scope support")
 	p.await("no old total", textOf("all-connections")+` === "–"`)
 	p.await("no claim of an outage", textOf("state")+` === "this key lacks the scope support"`)
+
+	p.do(chromedp.Navigate(nodes[0].AdminURL + "/user"))
+	p.await("the login", visible("login"))
+	p.submit("key", gatewaytest.Key)
+	p.await("the page", visible("user"))
+	p.run(`void (window.realFetch = fetch, window.fetch = async (url, options) => (url.pathname.endsWith("key.json")
+		? realFetch(url, options) : new Response("this key lacks the scope support", {status: 403})))`)
+	p.submit("user", "alice")
+	p.await("the same on a user's page", textOf("verdict")+` === "This key lacks the scope support."`)
 }
 
 func TestDashboardAddsUpLiveResourcesOnceTheyAreUsed(t *testing.T) {
