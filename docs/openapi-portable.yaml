@@ -3214,7 +3214,7 @@ paths:
       description: |
         Shows which kinds of notification your users read, get by email and turn off. The figures
         come from the stored notification history, and can be up to five minutes old. A group counts
-        as one notification.
+        as one notification, and an announcement counts once for each user who has received it.
 
         If counting takes a long time, the response is 503 `overloaded`. Herald keeps counting in
         the background, so retry the request.
@@ -3273,6 +3273,12 @@ paths:
                     type: string
                     format: date-time
                     description: When Herald counted these figures.
+                  completeSince:
+                    type: string
+                    format: date-time
+                    description: |
+                      Present if the figures may cover only a part of `days`. Notifications up to
+                      this time may have been removed, by the retention or to make room.
                   kinds:
                     description: |
                       The figures for each kind. The kinds with the most notifications come first.
@@ -3289,6 +3295,12 @@ paths:
                           type: integer
                           format: int64
                           description: The number of stored notifications.
+                        emailOnly:
+                          type: integer
+                          format: int64
+                          description: |
+                            The number of those notifications that are email-only, and so are never
+                            read.
                         read:
                           type: integer
                           format: int64
@@ -3304,7 +3316,8 @@ paths:
                           format: int64
                           description: |
                             The number of notifications whose last email was rejected, bounced, or
-                            exhausted its retries.
+                            exhausted its retries. It includes email-only notifications whose user
+                            has no address, or a blocked one.
                         usersOff:
                           type: integer
                           format: int64

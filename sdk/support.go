@@ -103,6 +103,10 @@ type KindStats struct {
 	// When the numbers were counted.
 	CountedAt time.Time `json:"countedAt"`
 
+	// Set if the numbers may cover only a part of the period. Notifications up to this time may
+	// have been removed.
+	CompleteSince time.Time `json:"completeSince,omitzero"`
+
 	// The statistics for each kind, starting with the kind that has the most notifications.
 	Kinds []KindCounts `json:"kinds"`
 
@@ -125,6 +129,9 @@ type KindCounts struct {
 	// The number of stored notifications.
 	Stored int `json:"stored"`
 
+	// The number of those notifications that are email-only, and so are never read.
+	EmailOnly int `json:"emailOnly,omitzero"`
+
 	// The number of notifications that were read.
 	Read int `json:"read"`
 
@@ -133,6 +140,7 @@ type KindCounts struct {
 	Emailed int `json:"emailed"`
 
 	// The number of notifications whose last email was rejected, bounced or exhausted its retries.
+	// It includes email-only notifications whose user has no address, or a blocked one.
 	Failed int `json:"failed"`
 
 	// The number of users who currently have this kind, or its email, turned off.

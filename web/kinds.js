@@ -1,12 +1,12 @@
 // The page of figures by kind. Its URL has the chosen workspace and period, so it can be shared.
-import { $, element, moment } from './format.js';
+import { $, element, moment, plural } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
 
 /** @typedef {'stored' | 'read' | 'emailed' | 'failed' | 'usersOffByName' | 'usersLeft'} Figure */
-/** @typedef {Record<Figure, number> & {kind: string, label?: string}} Kind */
+/** @typedef {Record<Figure, number> & {kind: string, label?: string, emailOnly: number}} Kind */
 /** @typedef {{id: string, name?: string}} Workspace */
-/** @typedef {{users: number, usersAllOff: number, sampled: boolean, sampleSize?: number, truncated?: boolean, countedAt: string, kinds: Kind[], workspaces?: Workspace[]}} Report */
+/** @typedef {{users: number, usersAllOff: number, sampled: boolean, sampleSize?: number, truncated?: boolean, countedAt: string, completeSince?: string, kinds: Kind[], workspaces?: Workspace[]}} Report */
 
 /** @type {[Figure, string][]} */
 const columns = [['stored', 'Total'], ['read', 'Read'], ['emailed', 'Emailed'], ['failed', 'Email failed'],
@@ -16,9 +16,6 @@ const workspace = /** @type {HTMLSelectElement} */ ($('workspace'));
 const days = /** @type {HTMLSelectElement} */ ($('days'));
 const timeout = 30_000; // the gateway responds after 20 s at the latest
 let requests = 0;
-
-/** @param {number} n @param {string} noun */
-const amount = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 
 /** percent never rounds to none or all. @param {number} share */
 function percent(share) {
@@ -54,14 +51,16 @@ function offerWorkspaces(list) {
   choose(workspace, chosen);
 }
 
-/** @param {Figure} figure @param {string} title @param {number} n @param {number} whole */
-function cell(figure, title, n, whole) {
+/** @param {Figure} figure @param {string} title @param {Kind} k @param {number} whole */
+function cell(figure, title, k, whole) {
+  const n = k[figure];
   const share = whole ? n / whole : 0;
   const bar = element('div');
   bar.style.width = `${100 * share}%`;
 
   const text = element('div', { className: 'figure' }, element('b', {}, n.toLocaleString()), ' ');
   if (figure !== 'stored' && n) text.append(element('small', {}, `${percent(share)} of ${whole.toLocaleString()}`));
+  if (figure === 'stored' && k.emailOnly) text.append(element('small', {}, `${k.emailOnly.toLocaleString()} email-only`));
 
   const track = figure === 'stored' ? [] : [element('div', { className: 'bar' }, bar)]; // the total is no share
   return element('td', { role: 'cell', className: n ? figure : `${figure} zero`, data: { title } }, text, ...track);
@@ -90,15 +89,15 @@ const groupTitle = (title, hint, colSpan) => element('th', { role: 'columnheader
 function showTable({ kinds, users }) {
   const groups = element('tr', { role: 'row', className: 'groups' }, element('td', { role: 'cell' }),
     groupTitle('Notifications', 'Bars are shares of the kind’s total', 4),
-    groupTitle('Users', `Bars are shares of ${amount(users, 'user')}`, 2));
+    groupTitle('Users', `Bars are shares of ${plural(users, 'user')}`, 2));
   const titles = ['Kind', ...columns.map(([, title]) => title)].map((title) => element('th', { role: 'columnheader', scope: 'col' }, title));
 
   const rows = kinds.map((k) => {
     const name = element('th', { role: 'rowheader', scope: 'row' }, element('bdi', {}, rowName(k, kinds)));
     if (k.label) name.append(element('small', {}, element('bdi', {}, k.kind)));
 
-    const wholes = { stored: k.stored, read: k.stored, emailed: k.stored, failed: k.stored, usersOffByName: users, usersLeft: users };
-    return element('tr', { role: 'row' }, name, ...columns.map(([figure, title]) => cell(figure, title, k[figure], wholes[figure])));
+    const wholes = { stored: k.stored, read: k.stored - k.emailOnly, emailed: k.stored, failed: k.stored, usersOffByName: users, usersLeft: users };
+    return element('tr', { role: 'row' }, name, ...columns.map(([figure, title]) => cell(figure, title, k, wholes[figure])));
   });
 
   $('kinds').replaceChildren(element('thead', {}, groups, element('tr', { role: 'row' }, ...titles)), element('tbody', {}, ...rows));
@@ -107,16 +106,20 @@ function showTable({ kinds, users }) {
 
 /** @param {Report} report */
 function showSummary(report) {
-  const stored = report.kinds.reduce((sum, k) => sum + k.stored, 0);
-  const read = report.kinds.reduce((sum, k) => sum + k.read, 0);
+  const total = (/** @type {Figure | 'emailOnly'} */ figure) => report.kinds.reduce((sum, k) => sum + k[figure], 0);
+  const stored = total('stored');
+  const inInboxes = stored - total('emailOnly');
   const where = workspace.value ? ' in this workspace' : '';
 
-  let headline = `${report.sampled ? 'About ' : ''}${amount(stored, 'notification')} and ${amount(report.users, 'user')}${where}. Read: ${percent(read / stored)}.`;
+  let headline = `${report.sampled ? 'About ' : ''}${plural(stored, 'notification')} and ${plural(report.users, 'user')}${where}.`;
+  if (inInboxes > 0) headline += ` Read: ${percent(total('read') / inInboxes)}${inInboxes < stored ? ` of the ${inInboxes.toLocaleString()} in inboxes` : ''}.`;
+  if (total('failed')) headline += ` Email failed for ${plural(total('failed'), 'notification')}.`;
   if (!stored) headline = report.sampled ? `The sample has no notifications${where} from this period.` : `No notifications${where} are stored from this period.`;
 
   const notes = [`Counted at ${moment(report.countedAt)}.`];
-  if (report.usersAllOff) notes.unshift(`Email as a whole is off for ${amount(report.usersAllOff, 'user')} (${percent(report.usersAllOff / report.users)}).`);
-  if (report.sampled) notes.push(`All numbers are estimates from a random sample of ${amount(report.sampleSize ?? 0, 'user')}, so small ones are rough, and small workspaces may be missing.`);
+  if (report.usersAllOff) notes.unshift(`Email as a whole is off for ${plural(report.usersAllOff, 'user')} (${percent(report.usersAllOff / report.users)}).`);
+  if (report.sampled) notes.push(`All numbers are estimates from a random sample of ${plural(report.sampleSize ?? 0, 'user')}, so small ones are rough, and small workspaces may be missing.`);
+  if (report.completeSince) notes.push(`The figures may be partial: Herald no longer keeps all notifications from before ${moment(report.completeSince)}.`);
   if (report.truncated) notes.push('Rare kinds, or the oldest notifications of very large inboxes, are left out.');
 
   say('none', headline, notes.join(' '));

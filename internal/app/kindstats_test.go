@@ -337,3 +337,93 @@ func TestKindStatsTakeFewCommands(t *testing.T) {
 
 	expectEstimate(t, r, *figuresUsers, *figuresUsers*10)
 }
+
+func TestKindStatsCountEveryWayOfSending(t *testing.T) {
+	t.Parallel()
+	mock := mailtest.StartMock(t, mailtest.MockOptions{})
+	mock.Apply(mailtest.Rule{Verb: "RCPT", Reply: "550 5.1.1 <{to}>: no such user"}, "gone")
+	s := kindsSite{apptest.Start(t, mailSettings("smtp://"+mock.Addr, "HERALD_EMAIL_RATE=off")...), t}
+
+	s.must("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+	s.must("PUT", "/users/bo/contact", `{"email":"gone@example.com"}`)
+	s.must("PUT", "/users/dee/preferences", `{"muted":["list"]}`)
+	s.must("POST", "/topics/team/members", `{"add":["ana","bo","cy"]}`)
+
+	s.publish("ana", "single", "")
+	s.must("POST", "/notify", `{"userIds":["ana","bo","cy","dee"],"kind":"list","message":"Hello"}`)
+	s.must("POST", "/notify/batch", `{"notifications":[{"userId":"ana","kind":"batch","message":"Hello"},
+		{"userIds":["bo","cy"],"kind":"batch","message":"Hello"},{"userId":"ana","kind":"batch"}]}`)
+	s.must("POST", "/notify", `{"topics":["team"],"except":["bo"],"kind":"topic","message":"Hello"}`)
+	for _, user := range []string{"ana", "cy"} {
+		await.True(t, "the topic's copy", func() bool {
+			return strings.Contains(s.must("GET", "/inbox?kind=topic", "", "Authorization: Bearer "+gatewaytest.UserToken(user)), "Hello")
+		})
+	}
+
+	for range 3 {
+		s.must("POST", "/notify", `{"userId":"ana","kind":"retried","message":"Hello"}`, gatewaytest.BearerKey, "Idempotency-Key: once")
+	}
+	s.Backend("POST", "/notify", `{"userId":"ana","kind":"rejected"}`)
+	s.publish("ana", "ephemeral", `,"ephemeral":true`)
+	s.publish("ana", "scheduled", `,"delay":3600`)
+
+	// One receipt is in an inbox. Ana's other one is sent. Bo's first blocks his address, and Cy has none.
+	const emailOnly = `,"workspace":"shop","inbox":false`
+	s.publish("ana", "receipt", "")
+	s.awaitEmail("ana", s.publish("ana", "receipt", emailOnly))
+	s.awaitEmail("bo", s.publish("bo", "receipt", emailOnly))
+	for user, reason := range map[string]string{"bo": "suppressed", "cy": "no_receiver"} {
+		timeline := "/users/" + user + "/timeline?notification=" + s.publish(user, "receipt", emailOnly)
+		await.True(t, reason, func() bool {
+			body := s.must("GET", timeline, "")
+			return strings.Contains(body, `"reason":"`+reason+`"`) && !strings.Contains(body, `"state":"pending"`)
+		})
+	}
+
+	last := s.publish("ana", "single", "")
+	s.must("POST", "/inbox/read", `{"upTo":`+last+`}`, "Authorization: Bearer "+gatewaytest.UserToken("ana"))
+
+	want := []kindstats.Kind{
+		{Kind: "receipt", Stored: 5, EmailOnly: 4, Read: 1, Emailed: 1, Failed: 3},
+		{Kind: "list", Stored: 3, Read: 1, UsersOff: 1, UsersOffByName: 1},
+		{Kind: "batch", Stored: 3, Read: 1},
+		{Kind: "single", Stored: 2, Read: 2},
+		{Kind: "topic", Stored: 2, Read: 1},
+		{Kind: "retried", Stored: 1, Read: 1},
+	}
+	s.expect("", 4, want...)
+	s.expect("?workspace=shop", 3, kindstats.Kind{Kind: "receipt", Stored: 4, EmailOnly: 4, Emailed: 1, Failed: 3})
+}
+
+func TestKindStatsSayThatRemovedNotificationsAreMissing(t *testing.T) {
+	t.Parallel()
+
+	t.Run("retention", func(t *testing.T) {
+		t.Parallel()
+		s := kindsSite{apptest.Start(t, "HERALD_LOG_RETENTION=7d"), t}
+		s.publish("ana", "comment", "")
+
+		if r := s.report("?days=7"); !r.CompleteSince.IsZero() {
+			t.Errorf("a week is complete: %+v", r)
+		}
+		if r := s.report("?days=8"); r.CountedAt.Sub(r.CompleteSince) != 7*24*time.Hour {
+			t.Errorf("only 7 of 8 days are complete: %+v", r)
+		}
+	})
+
+	for name, fields := range map[string]string{"full inbox": "", "email-only": `,"inbox":false`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			mock := mailtest.StartMock(t, mailtest.MockOptions{})
+			s := kindsSite{apptest.Start(t, mailSettings("smtp://"+mock.Addr, "HERALD_LOG_LENGTH=5")...), t}
+			for range 40 {
+				s.publish("ana", "receipt", fields+`,"fallback":{"after":"1h","via":["email"]}`)
+				s.publish("ana", "receipt", fields)
+			}
+
+			if r := s.report("?days=1"); r.Kinds[0].Stored == 80 || r.CompleteSince.IsZero() {
+				t.Errorf("want a partial count that says so: %+v", r)
+			}
+		})
+	}
+}

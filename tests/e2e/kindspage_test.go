@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
 	"herald/internal/testing/redistest"
 )
 
@@ -25,7 +27,8 @@ func TestKindsPage(t *testing.T) {
 
 	r := redistest.Start(t)
 	rejectingRelay(t, r, "ana")
-	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_KINDS_FILE="+catalogue)...)
+	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_KINDS_FILE="+catalogue, "HERALD_SMTP_URL="+mailtest.Start(t, mailtest.Plain).URL,
+		"HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com")...)
 	g.Backend("PUT", "/workspaces/w&1", `{"name":`+jsonText(oddName)+`}`)
 	g.Backend("PUT", "/users/cy/preferences", `{"muted":["tips"],"channels":{"comment.*":{"email":false}}}`)
 
@@ -41,6 +44,11 @@ func TestKindsPage(t *testing.T) {
 	publish("dee", "invoice.due", "other", 1)
 	newest := lossy{t: t, Gateway: g}.publish("bo", "")
 	g.Do("POST", "/inbox/read", `{"upTo":`+newest+`}`, bearer("bo"))
+
+	g.PublishBody(`{"userIds":["bo","dee"],"kind":"receipt","workspace":"shop","inbox":false,"message":"Hello"}`)
+	eventually(t, "two receipts without an address", func() bool {
+		return strings.Count(g.Backend("GET", "/failures", "").Body, "no_receiver") == 2
+	})
 
 	admin, browser := behindLoginProxy(t, g), startBrowser(t, g)
 	p := browser.openAt(admin + "/kinds")
@@ -66,7 +74,8 @@ func TestKindsPage(t *testing.T) {
 	p.do(chromedp.EmulateViewport(1200, 700))
 	p.awaitShown("login", "Enter your key")
 	p.submit("key", gatewaytest.Key)
-	p.awaitRow("verdict", "14 notifications and 4 users")
+	p.awaitRow("verdict", "16 notifications and 4 users", "Read: 57% of the 14 in inboxes", "Email failed for 3 notifications")
+	awaitCells("receipt", "2 2 email-only", "0", "0", "2 100% of 2", "0", "0")
 	awaitCells("New commentscomment.new", "8", "6 75% of 8", "0", "0", "1 25% of 4", "0")
 	awaitCells("Invoices (paid)invoice.paid", "2", "0", "0", "0", "0", "0")
 	awaitCells("Invoices (due)invoice.due", "1", "0", "0", "0", "0", "0")
@@ -87,6 +96,12 @@ func TestKindsPage(t *testing.T) {
 	check("phone")
 
 	p.do(chromedp.EmulateViewport(1200, 400))
+	p.run(`location.search = "?days=365&workspace=shop"`)
+	p.await("only receipts", `document.querySelector("#verdict p")?.textContent ===
+		"2 notifications and 2 users in this workspace. Email failed for 2 notifications."`)
+	p.awaitRow("verdict", "The figures may be partial")
+	check("partial")
+
 	p.run(`location.search = "?days=14&workspace=unknown"`)
 	p.awaitRow("verdict", "No notifications in this workspace")
 	check("empty")

@@ -32,6 +32,8 @@ type Report struct {
 	// Truncated means that rare kinds, or the oldest notifications of very large inboxes, are left out.
 	Truncated bool      `json:"truncated,omitempty"`
 	CountedAt time.Time `json:"countedAt"`
+	// CompleteSince is set if older notifications of the period may have been removed, and so are not counted.
+	CompleteSince time.Time `json:"completeSince,omitzero"`
 
 	// UsersAllOff counts the users who have turned off all email, perhaps with exceptions.
 	UsersAllOff int `json:"usersAllOff"`
@@ -45,10 +47,11 @@ type Kind struct {
 	Kind  string `json:"kind"` // "" for notifications without a kind
 	Label string `json:"label,omitempty"`
 
-	Stored  int `json:"stored"`
-	Read    int `json:"read"`
-	Emailed int `json:"emailed"` // notifications whose last email was accepted, and has not bounced
-	Failed  int `json:"failed"`  // notifications whose last email was rejected, bounced or given up
+	Stored    int `json:"stored"`
+	EmailOnly int `json:"emailOnly"` // those of Stored that are in no inbox, and so are never read
+	Read      int `json:"read"`
+	Emailed   int `json:"emailed"` // notifications whose last email was accepted, and has not bounced
+	Failed    int `json:"failed"`  // notifications whose last email was rejected, bounced or given up; see lacksAddress
 
 	UsersOff int `json:"usersOff"` // users who now have the kind or its email turned off, whatever the period
 
@@ -70,6 +73,9 @@ func (c *tally) report(q Query) Report {
 	r := Report{Sampled: c.sampled, Truncated: c.truncated, CountedAt: c.at.UTC().Truncate(time.Millisecond), Kinds: []Kind{}}
 	if c.sampled {
 		r.SampleSize = c.users
+	}
+	if c.at.Sub(c.completeSince) < time.Duration(q.Days)*24*time.Hour {
+		r.CompleteSince = c.completeSince.UTC().Truncate(time.Millisecond)
 	}
 
 	var scopes []*workspaceTally
@@ -98,7 +104,8 @@ func (c *tally) report(q Query) Report {
 		r.Kinds = append(r.Kinds, Kind{
 			Kind: c.names[id], Label: c.labels[id],
 			UsersOff: c.scaled(users.off), UsersOffByName: c.scaled(users.byName), UsersLeft: c.scaled(users.left),
-			Stored: c.scaled(k.Stored), Read: c.scaled(k.Read), Emailed: c.scaled(k.Emailed), Failed: c.scaled(k.Failed),
+			Stored: c.scaled(k.Stored), EmailOnly: c.scaled(k.EmailOnly),
+			Read: c.scaled(k.Read), Emailed: c.scaled(k.Emailed), Failed: c.scaled(k.Failed),
 		})
 	}
 
@@ -121,15 +128,10 @@ func (c *tally) sum(scopes []*workspaceTally, days int) []Kind {
 
 			k := &sums[n.kind]
 			k.Stored++
-			if n.read {
-				k.Read++
-			}
-			if n.emailed {
-				k.Emailed++
-			}
-			if n.failed {
-				k.Failed++
-			}
+			k.EmailOnly += count(n.emailOnly)
+			k.Read += count(n.read)
+			k.Emailed += count(n.emailed)
+			k.Failed += count(n.failed)
 		}
 	}
 

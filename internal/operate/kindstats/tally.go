@@ -36,6 +36,7 @@ type tally struct {
 	users              int // how many users were read
 	scale              float64
 	sampled, truncated bool
+	completeSince      time.Time // older notifications may have been removed
 
 	names  []string // the name of each kindID
 	stored []int    // the number of notifications of each kindID
@@ -61,9 +62,9 @@ type workspaceTally struct {
 
 // item is one counted notification or group.
 type item struct {
-	kind                  kindID
-	age                   uint16 // in whole days
-	read, emailed, failed bool
+	kind                             kindID
+	age                              uint16 // in whole days
+	emailOnly, read, emailed, failed bool
 }
 
 // userWithPreferences is a user who has preferences, with the workspaces in which the user has any data.
@@ -79,6 +80,7 @@ func newTally() *tally {
 
 func (d Deps) takeTally(ctx context.Context) (*tally, error) {
 	c := newTally()
+	c.completeSince = c.at.Add(-d.Boxes.Retention())
 
 	s, err := d.drawSample(ctx)
 	if err != nil {
@@ -172,6 +174,10 @@ func (c *tally) addUser(u user) []string {
 	c.users++
 	c.truncated = c.truncated || u.truncated
 
+	if removed := time.UnixMilli(int64(u.removedUpTo)); removed.After(c.completeSince) {
+		c.completeSince = removed
+	}
+
 	own := map[string]*workspaceTally{}
 	enter := func(workspace string) *workspaceTally {
 		if own[workspace] == nil {
@@ -191,7 +197,7 @@ func (c *tally) addUser(u user) []string {
 
 		c.stored[kind]++
 		s.items = append(s.items, item{
-			kind: kind, age: uint16(min(n.Age/(24*time.Hour), MaxDays)), read: n.Read,
+			kind: kind, age: uint16(min(n.Age/(24*time.Hour), MaxDays)), emailOnly: n.EmailOnly, read: n.Read,
 			emailed: n.Outcome == inbox.DeliverySent,
 			failed:  n.Outcome == inbox.DeliveryRefused || n.Outcome == inbox.DeliveryGivenUp,
 		})

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
@@ -15,6 +17,7 @@ import (
 type user struct {
 	items          []inbox.ItemStats
 	truncated      bool
+	removedUpTo    notify.ID
 	hasPreferences bool
 
 	// otherKinds holds, by workspace, the kinds that the user's preferences name, and the kinds of the notifications
@@ -31,6 +34,11 @@ func (d Deps) readUser(ctx context.Context, userID string) (u user, err error) {
 		return u, err
 	}
 
+	u.removedUpTo, err = d.Boxes.RemovedUpTo(ctx, userID)
+	if err != nil {
+		return u, err
+	}
+
 	choice, err := d.Preferences.ReadWhole(ctx, userID)
 	if err != nil {
 		return u, err
@@ -38,7 +46,7 @@ func (d Deps) readUser(ctx context.Context, userID string) (u user, err error) {
 	u.otherKinds = choice.NamedKinds()
 	u.hasPreferences = !choice.Empty() || len(u.otherKinds) > 1
 
-	if !u.hasPreferences && !slices.ContainsFunc(u.items, needsJournal) {
+	if !u.hasPreferences && !slices.ContainsFunc(u.items, needsJournal) && !slices.ContainsFunc(u.items, wasSkipped) {
 		return u, nil
 	}
 
@@ -53,15 +61,32 @@ func (d Deps) readUser(ctx context.Context, userID string) (u user, err error) {
 			u.otherKinds[l.Workspace] = append(u.otherKinds[l.Workspace], l.Kind)
 		}
 
-		if e.What == history.Complained {
-			i := slices.IndexFunc(u.items, func(n inbox.ItemStats) bool { return n.ID == e.ID })
-			if i >= 0 {
-				u.reported = append(u.reported, u.items[i].Kind)
-			}
+		if e.What != history.Complained && !lacksAddress(e) {
+			continue
+		}
+
+		i := slices.IndexFunc(u.items, func(n inbox.ItemStats) bool { return n.ID == e.ID })
+		switch {
+		case i < 0:
+		case e.What == history.Complained:
+			u.reported = append(u.reported, u.items[i].Kind)
+		case wasSkipped(u.items[i]):
+			u.items[i].Outcome = inbox.DeliveryRefused
 		}
 	}
 
 	return u, d.completeGroups(ctx, userID, u.items, journal)
+}
+
+// wasSkipped reports whether an email-only notification has ended without an email. Only the journal says why.
+func wasSkipped(n inbox.ItemStats) bool {
+	return n.EmailOnly && n.Outcome == sendpolicy.Cancelled
+}
+
+// lacksAddress reports whether an event says that a message was skipped, because the user's address is missing or
+// blocked. An email-only notification then counts as failed, because its user gets nothing at all.
+func lacksAddress(e history.Event) bool {
+	return e.What == history.Channel && (e.Why == delivery.NoReceiver || e.Why == delivery.Suppressed)
 }
 
 // needsJournal reports whether the user's journal must be read to learn whether an inbox item was emailed. That is so

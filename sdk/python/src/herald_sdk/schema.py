@@ -1145,6 +1145,7 @@ class _KindCounts(TypedDict):
     """
     failed: int
     """The number of notifications whose last email was rejected, bounced or exhausted its retries.
+    It includes email-only notifications whose user has no address, or a blocked one.
     """
     usersOff: int
     """The number of users who currently have this kind, or its email, turned off."""
@@ -1155,6 +1156,8 @@ class KindCounts(_KindCounts, total=False):
 
     label: str
     """The kind's label in the kinds file."""
+    emailOnly: int
+    """The number of stored notifications that are email-only, and so are never read."""
     usersOffByName: int
     """How many of those users turned off this kind or its category specifically, rather than all
     kinds.
@@ -1200,6 +1203,10 @@ class KindStats(_KindStats, total=False):
     """The number of users who have turned off email as a whole."""
     truncated: bool
     """Whether rare kinds, or the oldest notifications of very large inboxes, were left out."""
+    completeSince: str
+    """Set if the numbers may cover only a part of the period. Notifications up to this time may
+    have been removed.
+    """
     workspaces: list[StatsWorkspace]
     """The workspaces for which there are statistics. It is set only if you didn't select a
     workspace.

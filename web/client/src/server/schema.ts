@@ -627,6 +627,8 @@ export interface KindCounts {
   label?: string;
   /** The number of stored notifications. */
   stored: number;
+  /** The number of those notifications that are email-only, and so are never read. */
+  emailOnly?: number;
   /** The number of notifications that were read. */
   read: number;
   /**
@@ -635,6 +637,7 @@ export interface KindCounts {
   emailed: number;
   /**
    * The number of notifications whose last email was rejected, bounced or exhausted its retries.
+   * It includes email-only notifications whose user has no address, or a blocked one.
    */
   failed: number;
   /** The number of users who currently have this kind, or its email, turned off. */
@@ -676,6 +679,11 @@ export interface KindStats {
   truncated?: boolean;
   /** When the numbers were counted, in RFC 3339 format. */
   countedAt: string;
+  /**
+   * Set if the numbers may cover only a part of the period. Notifications up to this time may have
+   * been removed.
+   */
+  completeSince?: string;
   /** The statistics for each kind, starting with the kind that has the most notifications. */
   kinds: KindCounts[];
   /**
