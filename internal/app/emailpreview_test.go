@@ -2,8 +2,10 @@ package app_test
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,6 +34,32 @@ func TestTheDemosPreviewHasTheDeploymentsTemplate(t *testing.T) {
 
 	if got := g.Do("GET", "/demo/as/ana/digest", "", "Cookie: "+cookie).Body; got != "#cc0000 de Dirk:By Dirk Bo:By Bo" {
 		t.Error(got)
+	}
+}
+
+func TestThePreviewResolvesRelativeLinksAsTheEmailDoes(t *testing.T) {
+	t.Parallel()
+	const body = `<a href="/issues/7">the issue</a>`
+
+	for setting, want := range map[string]string{
+		"HERALD_EMAIL_APP_URL=https://app.example.com": "https://app.example.com/issues/7",
+		"HERALD_PUBLIC_URL=https://example.com/herald": "https://example.com/issues/7",
+		"HERALD_PUBLIC_URL=":                           "", // the link is left out
+	} {
+		t.Run(setting, func(t *testing.T) {
+			t.Parallel()
+			g := apptest.Start(t, "HERALD_DEMO=on", setting)
+
+			form := url.Values{"html": {body}}.Encode()
+			page := g.Do("POST", "/demo/email", form, "Content-Type: application/x-www-form-urlencoded", "Origin: "+g.URL).Body
+			_, plain, _ := strings.Cut(page, `id="plain"`)
+
+			link := regexp.MustCompile(`http\S+/issues/7`).FindString(plain)
+			warns := strings.Contains(page, "only the text is kept")
+			if link != want || warns != (want == "") || strings.Contains(page, g.URL) {
+				t.Errorf("got the link %q, want %q, in:\n%s", link, want, page)
+			}
+		})
 	}
 }
 

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"hash/maphash"
+	"net/url"
 
 	"herald/internal/notify"
 )
@@ -23,7 +24,10 @@ type EmailContent struct {
 func (c EmailContent) HasBody() bool { return c.HTML != "" || c.Text != "" }
 
 // EmailPreview is an email as a mail program would show it, built without being sent.
-type EmailPreview struct{ From, Subject, Text, HTML string }
+type EmailPreview struct {
+	From, Subject, Text, HTML string
+	AppURL                    *url.URL // the base of its relative links; nil if they are left out
+}
 
 // Fingerprint returns a hash of the body, for recognizing identical bodies within this process.
 func (c EmailContent) Fingerprint() [2]uint64 {

@@ -3,7 +3,6 @@ package server
 import (
 	"fmt"
 	"html/template"
-	"net/url"
 	"strings"
 	"time"
 
@@ -45,18 +44,16 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 		page.Given.Subject = c.FormValue("subject")
 	}
 
-	app, _ := url.Parse(c.BaseURL() + "/") // a malformed Host gives nil, and the email then has no default link
-	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), app)
-
 	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)
 	m := delivery.Message{UserID: "preview"}
 	m.Digest, m.Groups = delivery.NewDigest([]delivery.DigestItem{{Frame: frame}})
 
 	var err error
-	page.Mail, err = s.previewEmail(m, map[string]email.Content{"pasted": page.Given}, app)
+	page.Mail, err = s.previewEmail(m, map[string]email.Content{"pasted": page.Given}, nil)
 	if err != nil {
 		return err
 	}
+	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), page.Mail.AppURL)
 
 	c.Set("Content-Security-Policy", demoEmailCSP)
 	c.Set("Referrer-Policy", "no-referrer")

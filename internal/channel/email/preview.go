@@ -8,9 +8,9 @@ import (
 	"herald/internal/delivery"
 )
 
-// Preview returns the email that a user would get for a message, with links that lead to app. It sends nothing, needs
-// no address or Server, and includes no unsubscribe link. It uses the contents argument instead of loading stored
-// Content, because no API route may reveal stored email content.
+// Preview returns the email that a user would get for a message. It sends nothing, needs no address or Server, and
+// includes no unsubscribe link. It uses the contents argument instead of loading stored Content, because no API route
+// may reveal stored email content. The argument app, which may be nil, stands in for a missing Options.AppURL.
 func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[string]Content, app *url.URL) (delivery.EmailPreview, error) {
 	to, err := c.contacts(ctx, m.UserID)
 	if err != nil {
@@ -18,7 +18,7 @@ func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[
 	}
 
 	l := c.letter(ctx, m, to)
-	l.AppURL = app
+	l.AppURL = cmp.Or(l.AppURL, app)
 	l.Contents = contents
 
 	workspaces, workspace, err := c.readWorkspaces(ctx, l.Frames)
@@ -33,7 +33,10 @@ func (c *Channel) Preview(ctx context.Context, m delivery.Message, contents map[
 	from, _ := c.senders(workspace, l.fields())
 	r, err := c.render(l)
 
-	return r.Preview(from.Name + " <" + cmp.Or(from.Address, "notify@example.com") + ">"), err
+	preview := r.Preview(from.Name + " <" + cmp.Or(from.Address, "notify@example.com") + ">")
+	preview.AppURL = l.AppURL
+
+	return preview, err
 }
 
 // Preview returns the rendered email together with its sender.

@@ -52,7 +52,7 @@ type Module struct {
 
 	// Delivery is a channel on which fallbacks reach users.
 	Delivery delivery.Channel
-	// PreviewEmail returns a message's e-mail for the demo, which is the app at that URL.
+	// PreviewEmail returns a message's e-mail for the demo. The URL, which may be nil, stands in for an unknown app.
 	PreviewEmail func(ctx context.Context, m delivery.Message, contents map[string]delivery.EmailContent, app *url.URL) (delivery.EmailPreview, error)
 
 	// Contact is called before the inboxes of users are read, for a connect, a poll or a request. It may
