@@ -1,7 +1,7 @@
 // The page of failed messages: who was missed, what the service said, and sending again. It needs a key.
 import { confirm, progress } from './confirm.js';
 import { canResend, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
-import { $, channelName, channelNames, element, group, plural } from './format.js';
+import { $, channelName, channelNames, element, group, pasted, plural } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
 
@@ -41,8 +41,8 @@ function offer(value) {
 
 // shown returns the failures that match the filter.
 function shown() {
-  const text = textField.value.trim().toLowerCase();
-  return failures.filter((f) => [f.userId, f.title, f.kind, f.detail].some((field) => field?.toLowerCase().includes(text)));
+  const text = pasted(textField.value).toLowerCase();
+  return failures.filter((f) => [f.userId, f.notification, f.title, f.kind, f.detail].some((field) => pasted(`${field ?? ''}`).toLowerCase().includes(text)));
 }
 
 /** @param {number} matching */

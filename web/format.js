@@ -73,6 +73,12 @@ export function channelOrder(a, b) {
 // visible spells out the characters that would reverse the text around a kind or an error.
 const visible = (text) => text.replace(/\p{Bidi_Control}/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
+/**
+ * pasted removes what copying adds to a text: invisible characters, white space around it, and no-break spaces.
+ * @param {string} text
+ */
+export const pasted = (text) => text.replace(/\p{Cf}/gu, '').replace(/\s+/g, ' ').trim();
+
 export const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
 // element creates an element with text and children; nothing is parsed as HTML.

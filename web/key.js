@@ -1,6 +1,6 @@
 // The header of all admin pages, and the API key in it. The key is entered once for a tab and kept in
 // sessionStorage. It travels in a header of its own, because a login proxy may use Authorization.
-import { element, setChannelLabels } from './format.js';
+import { element, pasted, setChannelLabels } from './format.js';
 
 const base = new URL('./', location.origin + location.pathname); // fetch rejects a page's URL that has a proxy's login
 const slot = `herald-key ${base.pathname}`; // a proxy may serve several gateways under one origin
@@ -185,7 +185,7 @@ form.onsubmit = async (/** @type {Event} */ event) => {
     return;
   }
 
-  const key = field.value.trim();
+  const key = pasted(field.value);
   field.value = '';
   note.textContent = await enter(key).catch((error) => `The key cannot be checked, because the gateway does not respond (${error.message}).`);
 };

@@ -7,7 +7,7 @@ import { labels, time } from './timeline.js';
  *   unsubscribed?: string[]}} Preferences
  * @typedef {{email: string, locale?: string, timezone?: string, bounced?: {at: number, detail: string}}} Contact
  * @typedef {{openedAt: string, transport: string, session?: string, position?: number, waitingBytes?: number}} Connection
- * @typedef {{name: string, host?: string, silent?: string, problem?: string, connections: Connection[]}} Gateway
+ * @typedef {{name: string, host?: string, silent?: string, problem?: string, connections: Connection[], more?: boolean}} Gateway
  * @typedef {{problem?: string, lastId: number, readUpTo: number, unread: number, sessions?: number,
  *   browsers?: number, email?: boolean, contact: Contact | null, mutes?: {about: string, workspace?: string}[], moreMutes?: boolean,
  *   storedPreferences: Preferences | null, preferences?: Preferences, topics: string[] | null, moreTopics?: boolean,
@@ -41,14 +41,24 @@ function position(c, lastId) {
   return `at id ${c.position}${lastId && !c.waitingBytes ? ', up to date' : ''}`;
 }
 
-/** @param {User} user */
-function connections({ nodes, lastId }) {
-  return nodes.flatMap((n) => {
+/**
+ * lastInInbox returns the newest ID that a connection should have, or 0. No connection gets an email-only notification.
+ * @param {User} u
+ */
+function lastInInbox({ notifications, lastId }) {
+  const isEmailOnly = notifications.some((a) => a.id === lastId && a.cause === 'email_only');
+  return isEmailOnly ? notifications.find((a) => a.id && a.cause !== 'email_only')?.id ?? 0 : lastId;
+}
+
+/** @param {User} u */
+function connections(u) {
+  return u.nodes.flatMap((n) => {
     const gateway = n.host ? `${n.host} (${n.name})` : n.name; // a host may run several
     if (n.silent) return [element('li', {}, `${gateway} does not respond: ${n.silent}`)];
-    return n.connections.map((c) => element('li', {}, time(c.openedAt), ` ${c.transport} to ${gateway}`,
+    const lines = n.connections.map((c) => element('li', {}, time(c.openedAt), ` ${c.transport} to ${gateway}`,
       element('small', {}, `${device(c.session)}${c.waitingBytes ? `, ${bytes(c.waitingBytes)} wait for it` : ''}${n.problem ? `. This gateway is not ready: ${n.problem}` : ''}`),
-      element('small', {}, position(c, lastId))));
+      element('small', {}, position(c, lastInInbox(u)))));
+    return n.more ? [...lines, element('li', { className: 'soft' }, `and more to ${gateway}`)] : lines;
   });
 }
 

@@ -1,6 +1,6 @@
 // The search box of the dashboard and the user's page. It takes a user id or an e-mail address. What may be an
 // address travels only in request bodies, so that it stays out of the browser's history and a proxy's log.
-import { $, element } from './format.js';
+import { $, element, pasted } from './format.js';
 import { may, onKey } from './key.js';
 import { load } from './load.js';
 
@@ -67,7 +67,7 @@ export async function search(text) {
 
   try {
     const { userId } = await load('known.json', { method: 'POST', body: { text }, timeout: 30_000 });
-    const matches = !userId && await load('search.json', { method: 'POST', body: { email: text.trim() }, timeout: 30_000 });
+    const matches = !userId && await load('search.json', { method: 'POST', body: { email: pasted(text) }, timeout: 30_000 });
     if (request !== requests) return;
 
     if (userId || (matches?.complete && matches.userIds.length === 1)) {

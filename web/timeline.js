@@ -23,14 +23,13 @@ export const levelOf = (cause) => (fine.has(cause) ? 'ok' : wanted.has(cause) ? 
 /** @type {Record<string, string>} */
 const stateLevels = { sent: 'ok', pending: 'none', skipped: 'none', failed: 'bad' };
 
-const today = new Date().toISOString().slice(0, 10);
-
 /**
  * time returns a time in UTC, with the date if it is not today.
  * @param {string | number} text
  */
 export function time(text) {
   const at = new Date(text).toISOString();
+  const today = new Date().toISOString().slice(0, 10);
   const short = at.slice(11, 19);
   return element('time', { dateTime: at, title: at }, at.startsWith(today) ? short : `${at.slice(0, 10)} ${short}`);
 }

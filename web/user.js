@@ -1,6 +1,6 @@
 // The page about one user: why notifications did not arrive. It reads explain.json for each search and
 // after a repair; otherwise what it shows stays as it is.
-import { $, element, sentence, withChannelLabels, withCode } from './format.js';
+import { $, element, pasted, sentence, withChannelLabels, withCode } from './format.js';
 import { onKey } from './key.js';
 import { isUnanswered, load } from './load.js';
 import { showProfile } from './profile.js';
@@ -81,7 +81,7 @@ function showAnswer(answer) {
 // showHeading names the user by the address, if the report has one, and otherwise by the id.
 function showHeading(user, notification, u) {
   const address = u?.contact?.email;
-  const named = ['User ', element('bdi', {}, user)];
+  const named = ['User ', element('bdi', {}, user === user.trim() ? user : `“${user}”`)];
   const below = [address ? named : [u?.known && !u.problem ? 'No email address' : ''], [user && notification ? `Notification ${notification}` : '']].filter(([first]) => first);
 
   if (address) $('title').replaceChildren(element('bdi', {}, address));
@@ -90,10 +90,11 @@ function showHeading(user, notification, u) {
 }
 
 const asked = () => new URLSearchParams(location.search);
+const askedNotification = () => pasted(asked().get('notification') ?? '');
 
 // read shows the user of the page's URL, and returns the report unless it has failed or is outdated.
 async function read() {
-  const [user, notification, request] = [asked().get('user'), asked().get('notification')?.trim(), ++requests];
+  const [user, notification, request] = [asked().get('user'), askedNotification(), ++requests];
   try {
     const one = notification && await ask({ user, notification });
     const u = await ask({ user });
@@ -107,7 +108,7 @@ async function read() {
       return null;
     }
 
-    showHeading(user, notification, u);
+    showHeading(u.userId, notification, u); // the gateway has removed what pasting added to the id
     if (one) showAnswer(one);
     else headline(u);
     $('about').hidden = !u.known && !u.problem;
@@ -132,7 +133,7 @@ function reset(user = '', notification = '') {
 }
 
 function show() {
-  const [user, notification] = [asked().get('user') ?? '', asked().get('notification')?.trim() ?? ''];
+  const [user, notification] = [asked().get('user') ?? '', askedNotification()];
   reset(user, notification);
   if (!user) return;
 
@@ -151,7 +152,7 @@ function go(query) {
 
 onSearch((user) => {
   // A notification's id means nothing for another user, unless it was just entered.
-  const notification = $('notification').value.trim();
+  const notification = pasted($('notification').value);
   const stale = user !== asked().get('user') && notification === asked().get('notification');
   go(`?${new URLSearchParams(notification && !stale ? { user, notification } : { user })}`);
 }, () => {

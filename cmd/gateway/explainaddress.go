@@ -35,7 +35,7 @@ func (x explainCommand) askByIDOrAddress(transport *http.Transport, admin, key s
 	if isID {
 		var known struct{ UserID string }
 		err := x.post(transport, admin, key, "/known.json", map[string]string{"text": x.User}, &known)
-		if err == nil && known.UserID == x.User {
+		if err == nil && known.UserID != "" {
 			return x.ask(transport, admin, key)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
 	"herald/internal/testing/pushtest"
 )
 
@@ -84,6 +85,61 @@ func TestUserPage(t *testing.T) {
 
 	r.Kill()
 	browser.openWithKey(a.AdminURL+"/user?user=bob").awaitRow("figures", "Last id", "Redis does not respond")
+}
+
+// TestUserPageCountsEveryWayOfSending also looks the user up with what pasting makes of their ID.
+func TestUserPageCountsEveryWayOfSending(t *testing.T) {
+	t.Parallel()
+	mail := mailtest.Start(t, mailtest.Plain)
+	g, _ := node(t, "HERALD_SMTP_URL="+mail.URL, "HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=https://notify.example.com")
+	g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+	g.Backend("POST", "/topics/team/members", `{"add":["ana","bo"]}`)
+	ana := connectAs(t, g, "ana")
+
+	g.PublishBody(`{"userIds":["ana","Bo Lee","cy","cy "],"message":"Hello"}`)
+	g.PublishBody(`{"topics":["team"],"message":"Hello"}`)
+	g.Backend("POST", "/notify/batch", `{"notifications":[{"userId":"ana","message":"Hello"},{"userId":"ana"}]}`)
+	for range 2 {
+		g.Do("POST", "/notify", `{"userId":"ana","message":"Hello"}`, gatewaytest.BearerKey, "Idempotency-Key: once")
+	}
+	for range 4 {
+		ana.expect(t, "notification")
+	}
+	g.PublishBody(`{"userId":"ana","inbox":false,"message":"Your receipt"}`)
+	mail.Await(1)
+
+	p := startBrowser(t, g).openWithKey(g.AdminURL + "/user?user=ana%0D%0A")
+	p.awaitRow("verdict", "has 4 unread")
+	p.awaitRow("figures", "Unread", "4")
+	p.await("five rows", `document.querySelectorAll("#notifications tbody").length === 5`)
+	p.awaitRow("open", "up to date")
+
+	for range 21 {
+		g.PublishBody(`{"userId":"dee","delay":3600,"message":"Later"}`)
+	}
+	p.submit("user", "dee")
+	p.awaitShown("nothing", "more scheduled notifications than the next 20")
+
+	for _, c := range []struct{ pasted, title string }{
+		{" ana ", "ana@example.com"},
+		{"Bo Lee", "User Bo Lee"},
+		{"\u00a0ana\t", "ana@example.com"},
+		{"Bo\u00a0Lee ", "User Bo Lee"},
+		{"\u202aana\u200b", "ana@example.com"},
+		{"cy ", "User “cy ”"}, // a user of their own
+		{"cy\u00a0", "User cy"},
+		{"\u00a0ana@example.com\u200b", "ana@example.com"},
+	} {
+		p.submit("user", c.pasted)
+		p.await(c.title+" for "+jsonText(c.pasted), textOf("title")+` === `+jsonText(c.title)+` && `+visible("about"))
+	}
+
+	p.submit("notification", "\u200b"+time.Now().UTC().Format("2006-01-02\u00a015:04:05"))
+	p.awaitRow("verdict", "Notification 1")
+
+	p.forgetKey()
+	p.submit("key", "\u200b"+gatewaytest.Key+"\u00a0")
+	p.awaitShown("title", "ana@example.com")
 }
 
 // openWithKey opens an admin page that asks for a key, and enters one without scopes.

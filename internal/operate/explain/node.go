@@ -23,8 +23,9 @@ type Node struct {
 
 	Problem     string          `json:"problem,omitempty"` // why it is not ready
 	Connections []Connection    `json:"connections"`
-	Events      []history.Event `json:"events"` // the newest, in order
-	Since       time.Time       `json:"since"`  // older events are forgotten
+	More        bool            `json:"more,omitempty"` // it has more than maxConnections
+	Events      []history.Event `json:"events"`         // the newest, in order
+	Since       time.Time       `json:"since"`          // older events are forgotten
 }
 
 // Connection is an open connection of a user.
@@ -51,10 +52,13 @@ func (e *Explainer) Answer(_ context.Context, args []byte) ([]byte, error) {
 	userID := string(args)
 	n := Node{Problem: e.Problem(), Connections: []Connection{}, Events: []history.Event{}}
 	for _, v := range e.Hub.Views(userID) {
-		if v.Code == 0 && len(n.Connections) < maxConnections {
+		if v.Code == 0 {
 			n.Connections = append(n.Connections, Connection{v.Session, e.Transport(v.Framing), v.Opened, v.Position, v.Waiting, v.Resumed, v.First, !v.Live})
 		}
 	}
+	n.More = len(n.Connections) > maxConnections
+	n.Connections = n.Connections[:min(len(n.Connections), maxConnections)]
+
 	events, since := e.History.Of(userID)
 	n.Events = append(n.Events, events[max(0, len(events)-maxEvents):]...)
 	if n.Since = since; since.IsZero() {

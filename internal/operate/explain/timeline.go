@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -276,7 +277,10 @@ func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error
 	if !f.choice.Document.Empty() {
 		t.Stored = &f.choice.Document
 	}
-	later, _, err := e.Schedule.List(ctx, f.userID, "", listed)
+	later, more, err := e.Schedule.List(ctx, f.userID, "", listed)
+	if more {
+		t.Note = fmt.Sprintf("The user has more scheduled notifications than the next %d, which are listed.", len(later))
+	}
 	for _, s := range later {
 		d := s.Draft
 		name, err := e.readName(ctx, f, d.Workspace)
@@ -298,7 +302,7 @@ func (e *Explainer) addProfile(ctx context.Context, f *facts, t *Timeline) error
 		// A failure only omits the devices, because their sessions may be in another Redis, which is down.
 		phones := e.registered(ctx, f, "mobile")
 		if !phones.known {
-			t.Note = "The user's mobile devices cannot be read right now."
+			t.Note = sentences(t.Note, "The user's mobile devices cannot be read right now.")
 		}
 		for _, d := range phones.now {
 			t.MobileDevices = append(t.MobileDevices, MobileDevice{d.ID(), d.App, d.Locale, time.UnixMilli(d.At).UTC(), d.Suspended})

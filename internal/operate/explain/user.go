@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/base/plural"
 	"herald/internal/delivery"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
@@ -255,8 +256,11 @@ func (u *User) addUnsent(f *facts) {
 
 // sum sets Known and Text.
 func (u *User) sum(f *facts) {
-	connections, nodes := 0, 0
+	connections, nodes, atLeast := 0, 0, ""
 	for _, n := range f.nodes {
+		if n.More || n.Silent != "" {
+			atLeast = "at least "
+		}
 		if connections += len(n.Connections); len(n.Connections) > 0 {
 			nodes++
 		}
@@ -271,7 +275,7 @@ func (u *User) sum(f *facts) {
 		u.Text = "Herald knows nothing of this user. Ids are case-sensitive, and must be those that your backend publishes to. " +
 			"Notifications older than the retention leave no trace."
 	case connections > 0:
-		u.Text = fmt.Sprintf("The user has %s on %s, and %s.", many(connections, "open connection"), many(nodes, "gateway"), unread)
+		u.Text = fmt.Sprintf("The user has %s on %s, and %s.", atLeast+many(connections, "open connection"), many(nodes, "gateway"), unread)
 		u.PlainText = fmt.Sprintf("The user is online, and has %s.", unread)
 	default:
 		u.Text = fmt.Sprintf("%s The user has %s.", f.offline(Answer{ID: notify.MaxID}).Text, unread)
@@ -280,9 +284,4 @@ func (u *User) sum(f *facts) {
 	u.PlainText = cmp.Or(u.PlainText, forSupport(u.Text))
 }
 
-func many(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+func many(n int, what string) string { return plural.Count(int64(n), what) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 
 	"herald/internal/notify"
@@ -20,6 +21,9 @@ func userPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.User()) 
 // why the user did not get that one.
 func (a *Admin) explain(w http.ResponseWriter, r *http.Request) {
 	userID := r.FormValue("user")
+	if !slices.Equal(spellings(userID), []string{userID}) {
+		userID = a.findUser(r.Context(), userID).UserID
+	}
 	if !notify.ValidUserID(userID) {
 		http.Error(w, "user "+notify.ErrUserID.Error(), http.StatusBadRequest)
 		return
