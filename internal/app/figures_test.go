@@ -73,6 +73,10 @@ func TestTheDashboardCountsNotificationsAndRejectionsApart(t *testing.T) {
 	succeed(t, g, "PUT", "/users/ana/preferences", `{"muted":["ad"]}`)
 	succeed(t, g, "POST", "/topics/team/members", `{"add":["ana","bo","cy"]}`)
 
+	await.True(t, "the change of preferences to pass, which would count as delivered", func() bool {
+		return !strings.Contains(g.Metrics(), "herald_messages_absent_total 0\n")
+	})
+
 	g.Open("ana", "ws", "")
 	g.Open("ana", "events", "")
 
