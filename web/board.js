@@ -196,16 +196,21 @@ export class Board {
   async #toggleAccess() {
     const pane = this.#panes[1];
     const {id} = this.#users[1];
-    pane.allowed = !pane.allowed;
-    this.#labelButton();
+    const allow = !pane.allowed;
+    pane.allowed = allow; // first, because the pane may hear of a denial before the response arrives
 
-    if (!pane.allowed) {
-      await this.#post('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
-      return;
+    try {
+      if (allow) await this.#post('live/access', this.grant(id), 'With a new grant, the page catches up.');
+      else await this.#post('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
+    } catch (err) {
+      pane.allowed = !allow;
+      throw err;
     }
 
-    await this.#post('live/access', this.grant(id), 'With a new grant, the page catches up.');
-    if (!this.#closed) pane.watch();
+    if (this.#closed) return;
+
+    this.#labelButton();
+    if (allow) pane.watch();
   }
 
   #labelButton() {

@@ -1,13 +1,18 @@
 // The cards of the demo's board. Each is a thing that can be opened, commented on and muted. Both workspaces have
 // cards of the same names, which are different things.
-import {avatarOf, emailPerTask} from './scenes.js';
+//
+// The demo has no database. A card shows the comments in its user's inbox, and those that this tab has posted.
+import {avatarOf, emailPerTask, link} from './scenes.js';
 
 /**
  * @typedef {object} App what the cards work with
- * @property {() => {id: string, herald: any, other: {id: string}}} user who uses the app
+ * @property {() => {id: string, loggedIn: boolean, herald: any, other: {id: string}}} user who uses the app
  * @property {() => string} workspace the id of the one that the app shows
  * @property {(about: string) => void} view sets the bell's `viewing`
- * @property {(explanation: string, body: object) => Promise<unknown>} publish shows a request, and sends it
+ * @property {(explanation: string, body: object) => Promise<unknown>} publish shows a request, and sends it; rejects if that fails
+ * @property {(button: Element, work: () => Promise<void>) => Promise<void>} busy runs one request of a button at a time
+ *
+ * @typedef {{id?: number, ref?: string, ts: number, message: any}} Comment
  */
 
 const REPLIES = ['I will take this one.', 'Could you have a look?', 'Done, apart from the tests.'];
@@ -21,11 +26,24 @@ const aboutOf = (card) => `task:${card.id}`;
 /** @param {Element} card */
 const titleOf = (card) => card.querySelector('b')?.textContent ?? '';
 
+/** @param {Error} err */
+function showError(err) {
+  $('task-error').textContent = err.message;
+}
+
+/**
+ * @param {string} key
+ * @returns {Comment[]}
+ */
+const postedAt = (key) => JSON.parse(sessionStorage.getItem(key) ?? '[]');
+
 export class Cards {
   #app;
   #cards = [...document.querySelectorAll('.board li')];
   #open = /** @type {Element|undefined} */ (undefined);
-  #comments = /** @type {{card: Element, workspace: string, line: string}[]} */ ([]);
+  #received = /** @type {Comment[]} */ ([]); // on the open card
+  #loads = 0; // counts requests, so that only the last one's response is shown
+  #replies = 0;
   #muted = false; // the open card
 
   /** @param {App} app */
@@ -33,30 +51,41 @@ export class Cards {
     this.#app = app;
 
     for (const card of this.#cards) {
-      card.querySelector('a')?.setAttribute('href', `#${card.id}`);
-      card.querySelector('button')?.addEventListener('click', () => this.#reply(card));
+      card.querySelector('a')?.setAttribute('href', link(card.id));
+      this.#on(card.querySelector('button'), 'click', () => this.#reply(card));
     }
     addEventListener('hashchange', () => {
       this.#follow();
       if (this.#open) $('task').focus();
     });
     $('task-close').addEventListener('click', () => {
-      const link = this.#open?.querySelector('a');
+      const title = this.#open?.querySelector('a');
       this.close();
-      link?.focus();
+      title?.focus();
     });
-    $('task-reply').addEventListener('click', () => this.#open && this.#reply(this.#open));
-    $('task-mute').addEventListener('click', () => this.#toggleMute());
-    $('task-form').addEventListener('submit', (event) => {
+    this.#on($('task-reply'), 'click', (card) => this.#reply(card));
+    this.#on($('task-mute'), 'click', (card) => this.#toggleMute(card));
+    this.#on($('task-form'), 'submit', (card) => this.#submit(card));
+  }
+
+  /**
+   * @param {Element|null} node
+   * @param {string} type
+   * @param {(open: Element) => Promise<void>} work its error is shown on the open card
+   */
+  #on(node, type, work) {
+    node?.addEventListener(type, (event) => {
       event.preventDefault();
-      this.#submit();
+      $('task-error').textContent = '';
+      this.#app.busy(node, () => work(/** @type {Element} */ (this.#open)).catch(showError));
     });
   }
 
   /** @param {any} herald the app's new client */
   connect(herald) {
     herald.on('open', () => this.#follow());
-    herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.#loadMute());
+    herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.#load());
+    herald.on('notification', (/** @type {{about?: string}} */ {about}) => this.#open && about === aboutOf(this.#open) && this.#load(), () => false);
   }
 
   /** Shows the board again. */
@@ -69,7 +98,12 @@ export class Cards {
 
   /** Opens the card that the address names. */
   #follow() {
-    const card = this.#cards.find(({id}) => location.hash === `#${id}`);
+    const card = this.#cards.find(({id}) => location.hash === link(id) && this.#app.user().loggedIn);
+    if (card !== this.#open) {
+      /** @type {HTMLFormElement} */ ($('task-form')).reset();
+      this.#received = [];
+    }
+
     this.#open = card;
     this.#app.view(card ? aboutOf(card) : '');
 
@@ -77,50 +111,60 @@ export class Cards {
     $('task-title').textContent = card ? titleOf(card) : '';
     $('task-error').textContent = '';
     this.#drawComments();
-    this.#loadMute();
+    this.#load();
+  }
+
+  /** @param {Element} card */
+  #storageKey(card) {
+    return JSON.stringify(['demo-comments', this.#app.user().id, this.#app.workspace(), card.id]);
   }
 
   #drawComments() {
-    const lines = this.#comments.filter(({card, workspace}) => card === this.#open && workspace === this.#app.workspace());
-    $('task-comments').replaceChildren(...lines.map(({line}) => Object.assign(document.createElement('li'), {textContent: line})));
+    const posted = this.#open ? postedAt(this.#storageKey(this.#open)) : [];
+    const byRef = new Map([...posted, ...this.#received].map((comment) => [comment.ref ?? comment.id, comment]));
+    const lines = [...byRef.values()].sort((a, b) => a.ts - b.ts).flatMap(({message}) => message?.text ?? []);
+
+    $('task-comments').replaceChildren(...lines.map((line) => Object.assign(document.createElement('li'), {textContent: line})));
   }
 
-  async #loadMute() {
-    const card = this.#open;
-    if (!card) return;
+  /** Fetches the open card's comments, and whether it is muted. */
+  async #load() {
+    const load = ++this.#loads;
+    if (!this.#open) return;
 
-    const page = await this.#app.user().herald.mutes({about: aboutOf(card), workspace: this.#app.workspace()}).catch(() => undefined);
-    if (card !== this.#open) return;
+    const {herald} = this.#app.user();
+    const query = {about: aboutOf(this.#open), workspace: this.#app.workspace()};
+    const pages = await Promise.all([herald.inbox(query), herald.mutes(query)]).catch(showError);
+    if (!pages || load !== this.#loads) return;
 
-    this.#muted = page?.mutes.length > 0;
+    this.#received = pages[0].items.toReversed();
+    this.#drawComments();
+
+    this.#muted = pages[1].mutes.length > 0;
     $('task-mute').textContent = this.#muted ? 'Unmute' : 'Mute';
   }
 
-  async #toggleMute() {
-    if (!this.#open) return;
-
-    try {
-      await this.#app.user().herald[this.#muted ? 'unmute' : 'mute'](aboutOf(this.#open), {workspace: this.#app.workspace()});
-      $('task-error').textContent = '';
-    } catch (err) {
-      $('task-error').textContent = /** @type {Error} */ (err).message;
-    }
+  /** @param {Element} card */
+  async #toggleMute(card) {
+    await this.#app.user().herald[this.#muted ? 'unmute' : 'mute'](aboutOf(card), {workspace: this.#app.workspace()});
+    await this.#load();
   }
 
-  #submit() {
+  /** @param {Element} card */
+  async #submit(card) {
     const input = /** @type {HTMLInputElement} */ ($('task-text'));
     const text = input.value.trim();
     const {id, other} = this.#app.user();
-    if (!text || !this.#open) return;
+    if (!text) return;
 
-    input.value = '';
-    this.#comment(this.#open, id, other.id, text);
+    await this.#comment(card, id, other.id, text);
+    if (input.value.trim() === text) input.value = '';
   }
 
   /** @param {Element} card on which the other user comments */
   #reply(card) {
     const {id, other} = this.#app.user();
-    this.#comment(card, other.id, id, REPLIES[this.#comments.length % REPLIES.length]);
+    return this.#comment(card, other.id, id, REPLIES[this.#replies++ % REPLIES.length]);
   }
 
   /**
@@ -129,18 +173,17 @@ export class Cards {
    * @param {string} userId who is notified
    * @param {string} text
    */
-  #comment(card, author, userId, text) {
-    const workspace = this.#app.workspace();
-    this.#comments.push({card, workspace, line: `${author}: ${text}`});
-    this.#drawComments();
+  async #comment(card, author, userId, text) {
+    const key = this.#storageKey(card);
+    const ts = Date.now();
+    const ref = `comment:${ts}`;
+    const message = {title: `Comments on “${titleOf(card)}”`, text: `${author}: ${text}`, avatar: avatarOf(author), url: link(card.id)};
 
-    this.#app.publish('The notification names its card. It is read at once while that card is open, and skipped if it is muted.', {
-      userId, workspace, kind: 'comment', about: aboutOf(card), ref: `comment:${Date.now()}`,
-      fallback: emailPerTask,
-      message: {
-        title: `Comments on “${titleOf(card)}”`, text: `${author}: ${text}`,
-        avatar: avatarOf(author), url: `${location.origin}${location.pathname}#${card.id}`,
-      },
+    await this.#app.publish('The notification names its card. It is read at once while that card is open, and skipped if it is muted.', {
+      userId, workspace: this.#app.workspace(), kind: 'comment', about: aboutOf(card), ref, fallback: emailPerTask, message,
     });
+
+    sessionStorage.setItem(key, JSON.stringify([...postedAt(key), {ref, ts, message}]));
+    this.#drawComments();
   }
 }

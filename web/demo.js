@@ -16,6 +16,8 @@ const BREAK = 1_000; // ms
 
 const $ = (id) => document.getElementById(id);
 const demo = document.body.dataset.demo === 'on';
+const FIRST_ABOUT = $('about').textContent;
+const FIRST_RESULT = $('result').textContent;
 
 // The attributes of the app's bell that depend on the language switch.
 function inLanguage() {
@@ -48,6 +50,14 @@ async function busy(button, work) {
   if (button.getAttribute('aria-busy') === 'true') return;
   button.setAttribute('aria-busy', 'true');
   try { await work(); } finally { button.removeAttribute('aria-busy'); }
+}
+
+// A fast request has ended before the second click of a double click, which would then repeat or undo it.
+function ignoreRepeatedClick(event) {
+  if (event.detail < 2 || !event.target.closest('button')) return;
+
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 const tell = (text) => { $('result').textContent = text; };
@@ -91,6 +101,8 @@ function deadSocket() {
 
 // --- One user ---
 
+let floodId = 0; // tells this tab's flood from another tab's
+
 class User {
   id = '';
   path = ''; // of this user's cookie: the browser sends each user's session only there
@@ -125,8 +137,35 @@ class User {
 
   async logIn(userId) {
     const answer = await call('POST', '/demo/login', {userId});
+    if (answer.userId !== this.id) {
+      this.forget();
+      if (this === users[0]) history.replaceState(null, '', answer.path);
+    }
+
     this.path = answer.path;
     this.connect(answer.userId, `${answer.path}ws`);
+    this.remember({loggedOut: false});
+    if (this === users[0] && !$('requests').hasChildNodes()) showFirstRequest();
+  }
+
+  // A reload shows the same user in this place.
+  remember({loggedOut}) {
+    sessionStorage.setItem(`demo-user-${users.indexOf(this)}`, JSON.stringify({id: this.id, loggedOut}));
+  }
+
+  // Removes what the user has written or received, because the next person at this page may be someone else.
+  forget() {
+    this.$('.send').reset();
+    this.cards?.close();
+    this.flooded();
+    if (cutPaths.has(this.path)) cut();
+    if (this === users[0] && $('frames').hasChildNodes()) openTabs();
+
+    line = {};
+    present('', FIRST_ABOUT);
+    tell(FIRST_RESULT);
+    for (const id of ['mail', 'page']) $(id).close();
+    for (const id of ['wire', 'mail-body']) $(id).replaceChildren();
   }
 
   connect(id, url, options = {}) {
@@ -140,7 +179,7 @@ class User {
     herald.on('state', (change) => { if (herald === this.herald) this.show(change); });
     herald.on('open', ({userId}) => this.name(userId));
     herald.on('notification', ({message}) => {
-      if (message?.flood) this.got.push(message.number);
+      if (floodId && message?.flood === floodId) this.got.push(message.number);
       if (this.got.length >= FLOOD) this.flooded();
     }, () => false); // this listener shows nothing, so the other workspace's notifications keep their email
     this.cards?.connect(herald);
@@ -195,27 +234,32 @@ class User {
     this.$('.login').hidden = !out;
     this.$('.inbox').hidden = this.$('.logout').hidden = out;
     this.$('.send').hidden = out || !demo;
-    if (out) this.$('.login input').value = this.id;
+    if (!out) return;
+
+    this.$('.login input').value = this.id;
+    this.forget();
   }
 
   async send() {
     const text = this.$('.send input').value.trim();
     if (!text) return;
     await call('POST', `${this.path}notify`, {userId: this.other.id, message: {title: this.id, text}});
-    this.$('.send input').value = '';
+    if (this.$('.send input').value.trim() === text) this.$('.send').reset();
   }
 
   // Ends all sessions of the user, and with them the connections.
   async logOut() {
-    if (this.path) await call('DELETE', `${this.path}sessions`);
-    else location.reload();
+    if (!this.path) return location.reload();
+
+    await call('DELETE', `${this.path}sessions`);
+    this.remember({loggedOut: true});
   }
 
   // Sends half of the 1,000 to the other user.
   async flood() {
     for (let first = 0; first < FLOOD; first += BATCH) {
       await this.publish(Array.from({length: BATCH}, (_, i) => (
-        {userId: this.other.id, kind: 'flood', message: {text: `${first + i + 1} of ${FLOOD}`, flood: true, number: first + i}})));
+        {userId: this.other.id, kind: 'flood', message: {text: `${first + i + 1} of ${FLOOD}`, flood: floodId, number: first + i}})));
     }
   }
 
@@ -252,15 +296,21 @@ function showCode(title, text) {
 
 // Sends a request of the HTTP API below a demo user's path, where a cookie stands in for the API key.
 // A backend is not affected by a browser's network, so the request also works while that is cut.
+async function callBackend(method, path, body) {
+  const sender = users.find((user) => user.loggedIn);
+  if (!sender) throw new Error('Log in first.');
+
+  return call(method, sender.path + path, body, {}, realFetch);
+}
+
+// Also lists the request, with its response.
 async function request(list, method, path, body, title = `${method} /${path.split('/')[0]}${path.includes('/') ? '/…' : ''}`) {
   const response = el('p');
   const entry = showCode(title, curl(method, path, body));
   entry.append(response);
   list(entry);
-  const sender = users.find((user) => user.loggedIn);
   try {
-    if (!sender) throw new Error('Log in first.');
-    const answer = await call(method, sender.path + path, body, {}, realFetch);
+    const answer = await callBackend(method, path, body);
     response.textContent = `200 ${format(answer.action ? {action: answer.action, ...answer} : answer)}`; // a receipt is long
     return answer;
   } catch (err) {
@@ -298,7 +348,9 @@ function play(name) {
 }
 
 function openPage() {
-  const [{look, herald}] = users;
+  const [{look, herald, loggedIn}] = users;
+  if (!loggedIn) throw new Error('Log in first.');
+
   const inbox = Object.assign(el('herald-inbox', {...look, inline: ''}), {herald});
   inbox.addEventListener('notificationclick', ({url}) => url && $('page').close());
 
@@ -317,7 +369,7 @@ async function openBoard(list) {
 
   const post = (path, body, explanation) => (explanation
     ? request(present('board', explanation), 'POST', path, body, `POST /${path}`)
-    : call('POST', users.find((user) => user.loggedIn)?.path + path, body, {}, realFetch));
+    : callBackend('POST', path, body));
   const opened = board = new Board(users, post, fail);
   $('live').show();
   $('live-close').focus();
@@ -374,8 +426,11 @@ function keepPanelOpen(node) {
   });
 }
 
-function offerScenes(userId) {
-  $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId, message: {text: 'Hello'}})));
+function showFirstRequest() {
+  $('requests').append(showCode('POST /notify', curl('POST', 'notify', {userId: users[0].id, message: {text: 'Hello'}})));
+}
+
+function offerScenes() {
   for (const name of Object.keys(scenes)) {
     if (!['digest', 'monday', 'board'].includes(name)) keepPanelOpen($(name)); // those replace the app
     $(name).addEventListener('click', () => busy($(name), () => play(name)));
@@ -400,7 +455,11 @@ function offerCards(user) {
     user: () => user,
     workspace: () => user.switcher.current.id,
     view: (about) => user.$('.inbox > herald-inbox')?.setAttribute('viewing', about),
-    publish: (explanation, body) => request(present('', explanation), 'POST', 'notify', body).catch(fail),
+    publish: (explanation, body) => request(present('', explanation), 'POST', 'notify', body).catch((err) => {
+      fail(err);
+      throw err;
+    }),
+    busy,
   });
 }
 
@@ -457,21 +516,18 @@ function openTabs() {
     frame.contentWindow.tab = {url: `${user.path}ws`, WebSocket: user.socketClass(), fetch: globalThis.fetch};
     page.documentElement.lang = 'en';
     page.title = frame.title;
-    for (const [tag, attributes] of [
-      ['link', {rel: 'stylesheet', href: '/assets/brand.css'}],
-      ['link', {rel: 'stylesheet', href: '/assets/demo.css'}],
-      ['script', {type: 'module', src: '/assets/tab.js'}],
-    ]) {
-      const node = page.createElement(tag);
-      for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, value);
-      page.head.append(node);
-    }
+    page.head.append(
+      el('link', {rel: 'stylesheet', href: '/assets/brand.css'}),
+      el('link', {rel: 'stylesheet', href: '/assets/demo.css'}),
+      el('script', {type: 'module', src: '/assets/tab.js'}),
+    );
   }
   tell(`Four tabs of ${user.id}, and still one connection: the others hear it from the first.`);
 }
 
 async function flood() {
   const began = performance.now();
+  floodId = Date.now();
   const arrived = Promise.all(users.map((user) => {
     user.got = [];
     return new Promise((done) => { user.flooded = done; });
@@ -483,27 +539,45 @@ async function flood() {
     return tell(err.message);
   }
   await arrived;
+  if (!users.every((user) => user.loggedIn)) return;
+
   const orderly = users.every(({got}) => got.length === FLOOD && got.every((n, i) => n === i));
   tell(`1,000 notifications in ${((performance.now() - began) / 1000).toFixed(1)} s, ${orderly ? 'each once and in order' : 'but not each once and in order: please report this'}.`);
 }
 
 // --- The start ---
 
+// Returns the two users that this tab had last, unless the address names another one for the app.
+function firstLogins() {
+  const [, inPath] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
+  let [first, second] = [0, 1].map((i) => JSON.parse(sessionStorage.getItem(`demo-user-${i}`)));
+
+  const id = inPath ? decodeURIComponent(inPath) : first?.id ?? 'alice';
+  if (first?.id !== id) first = {id};
+  if (!second || second.id === id) second = {id: id === 'bob' ? 'alice' : 'bob'};
+
+  return [first, second];
+}
+
 async function start() {
   $('showcase').hidden = $('stage').hidden = false;
-  const [, first = 'alice'] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
-  const names = [decodeURIComponent(first)];
-  names.push(names[0] === 'bob' ? 'alice' : 'bob');
+  const logins = firstLogins();
   users.push(new User($('app')), new User());
-  offerScenes(names[0]);
+  users.forEach((user, i) => user.name(logins[i].id));
+  addEventListener('click', ignoreRepeatedClick, true);
+  offerScenes();
   offerWorkspaces(users[0]);
   offerCards(users[0]);
   for (const [id, work] of Object.entries({cut, restart, tabs: openTabs, flood})) {
-    $(id).addEventListener('click', () => busy($(id), work));
+    $(id).addEventListener('click', () => (users[0].loggedIn ? busy($(id), work) : tell('Log in first.')));
   }
   for (const [i, user] of users.entries()) {
-    await user.logIn(names[i]).catch((err) => {
-      user.name(names[i]);
+    if (logins[i].loggedOut) {
+      user.show({state: 'closed'});
+      continue;
+    }
+
+    await user.logIn(user.id).catch((err) => {
       user.show({state: 'closed'});
       user.$('.error').textContent = err.message;
     });

@@ -20,8 +20,12 @@ const WIDTH = 56; // columns; longer JSON values get a line for each field
 
 const pause = () => new Promise((done) => setTimeout(done, STEP));
 
-/** @param {string} task the id of a card on the board */
-const link = (task) => `${location.origin}${location.pathname}#${task}`;
+/**
+ * Returns a relative link, because the page's path can name a user.
+ *
+ * @param {string} task the id of a card on the board
+ */
+export const link = (task) => `#${task}`;
 
 /**
  * @param {string} userId
