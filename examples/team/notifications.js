@@ -1,7 +1,7 @@
 // All that the backend does about notifications and live pages. Herald stores the notifications,
 // so the app has no table for them.
 import { Herald, verifyWebhook } from 'herald-client/server';
-import { apiKey, emailTimes, gatewayUrl, timeoutMs, webhookSecret } from './settings.js';
+import { apiKey, appUrl, emailTimes, gatewayUrl, timeoutMs, webhookSecret } from './settings.js';
 /** @import { Comment, Invitation, Project, User, Workspace } from './data.js' */
 /** @import { Fallback, WebhookHeaders } from 'herald-client/server' */
 
@@ -13,6 +13,9 @@ const actions = [{ id: 'accept', label: 'Accept' }, { id: 'decline', label: 'Dec
 
 /** @param {User} user */
 export const saveAddress = (user) => herald.setContact(user.id, { email: user.email });
+/** Its emails get its name, and their links open it. @param {Workspace} workspace */
+export const saveWorkspace = ({ id, name }) =>
+  herald.setWorkspace(id, { name, appUrl: `${appUrl}/workspaces/${id}` });
 /** @param {User} user */
 export const loggedOut = (user) => herald.revokeSessions(user.id);
 /** @param {Project} project @param {User} user */
@@ -34,12 +37,14 @@ const messageOf = ({ id, name }, { author, text }) => ({
 /** The SDK would wait a minute longer for a change that concerns all users. */
 const soon = () => ({ signal: AbortSignal.timeout(timeoutMs + 2000) });
 
+// A call with the same idempotencyKey as an earlier one sends nothing, so a form can arrive twice.
+
 /** @param {Project} project @param {Comment} comment */
 export const commented = (project, comment) => herald.notify({
   topics: [project.id], except: [comment.author.id], kind: 'comment',
   ...thing(project), ref: refOf(comment), message: messageOf(project, comment),
   fallback: { ...fallback, digestBy: 'about' },
-});
+}, { idempotencyKey: comment.id });
 
 /** @param {Project} project @param {Comment} comment */
 export const commentEdited = (project, comment) => herald.updateAbout(
@@ -60,32 +65,33 @@ export async function projectDeleted(project) {
 export const cancelReminder = (project, user) => herald.recallAboutForUser(
   user.id, aboutOf(project), { ref: 'reminder', workspace: project.workspace.id });
 
-/** @param {Project} project @param {User} user @param {Date} deliverAt */
+/** Replaces the user's pending reminder. @param {Project} project @param {User} user @param {Date} deliverAt */
 export const remind = (project, user, deliverAt) => herald.notify({
-  userId: user.id, kind: 'reminder', ...thing(project), ref: 'reminder', deliverAt, fallback,
+  userId: user.id, kind: 'reminder', ...thing(project), ref: 'reminder', fallback,
+  deliverAt, scheduleKey: `reminder:${project.id}`,
   message: { title: `Reminder: ${project.name}`, url: `/projects/${project.id}` },
 });
 
-/** @param {User} author @param {string} text */
-export const announced = (author, text) => herald.notify({
+/** @param {User} author @param {string} text @param {string} id */
+export const announced = (author, text, id) => herald.notify({
   everyone: true, kind: 'announcement',
   message: { title: `Announcement from ${author.name}`, text, severity: 'info' },
-});
+}, { idempotencyKey: id });
 
 /** @param {Invitation} invitation */
 export const invited = ({ id, project, from, to }) => herald.notify({
-  userId: to.id, ...thing(project), kind: 'invitation', collapseKey: id, fallback,
+  userId: to.id, ...thing(project), kind: 'invitation', fallback,
   message: {
     title: `${from.name} invited you to ${project.name}`, actions, invitationId: id,
     url: `/workspaces/${project.workspace.id}`,
   },
-});
+}, { idempotencyKey: id });
 
 /** @param {Invitation} invitation @param {boolean} accepted */
-export const responded = ({ project, to }, accepted) => herald.notify({
+export const responded = ({ id, project, to }, accepted) => herald.notify({
   topics: [project.id], ...thing(project), kind: 'member', fallback,
   message: { title: `${to.name} ${accepted ? 'joined' : 'declined to join'} ${project.name}` },
-});
+}, { idempotencyKey: `response:${id}` });
 
 /** @typedef {{ about: string, workspace: string, since?: number }} Watch what a page watches */
 

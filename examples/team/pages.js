@@ -1,4 +1,5 @@
 // The HTML. public/page.js keeps the elements with data-live up to date.
+import { randomUUID } from 'node:crypto';
 import { invitationsTo, projectsOf, users, workspacesOf } from './data.js';
 import { html } from './html.js';
 import { aboutOf } from './notifications.js';
@@ -38,6 +39,9 @@ export const avatarImage = (user) => html`<svg xmlns="http://www.w3.org/2000/svg
 /** @param {number} n @param {string} noun */
 const count = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`;
 
+/** Lets the server recognize a form that arrives twice. */
+const formId = () => html`<input type="hidden" name="form" value="${randomUUID()}">`;
+
 /** @param {string} title @param {Html} body */
 const page = (title, body) => html`<!doctype html>
 <html lang="en">
@@ -49,11 +53,12 @@ const page = (title, body) => html`<!doctype html>
 ${body}
 </html>`;
 
+// The form has no action, so it keeps the page's ?next= and a link's #herald-settings.
 export const login = () => page('Log in', html`
 <main class="card alone">
   <h1>Log in to Teamwork</h1>
   <p class="soft">This example has no passwords. Use a private window to be two people at once.</p>
-  <form class="people" method="post" action="/login">
+  <form class="people" method="post">
     ${[...users.values()].map((user) => html`<button name="user" value="${user.id}">
       ${avatar(user)} <b>${user.name}</b>
       <span class="soft">${workspacesOf(user).map((w) => w.name).join(', ')}</span>
@@ -109,6 +114,7 @@ export function workspace(user, workspace, watch, said) {
   ${!projects.length && html`<p class="empty">No projects yet. Invitations arrive in the bell.</p>`}
 </div>
 ${user.admin && html`<form class="card" method="post" action="/workspaces/${workspace.id}/announce">
+  ${formId()}
   <label for="text">Announce something to everyone, in all workspaces</label>
   <textarea id="text" name="text" dir="auto" required maxlength="${MAX_TEXT}"></textarea>
   <button>Announce</button>
@@ -162,6 +168,7 @@ export function project(user, project, watch, said) {
       ${!comments.length && html`<p class="empty">No comments yet.</p>`}
     </div>
     <form method="post" action="/projects/${id}/comment">
+      ${formId()}
       <label for="text">Add a comment</label>
       <textarea id="text" name="text" dir="auto" required maxlength="${MAX_TEXT}"></textarea>
       <button>Comment</button>
@@ -184,10 +191,10 @@ export function project(user, project, watch, said) {
     </form>`}
     ${reminderForm(project, project.reminders.get(user))}
     <form method="post" action="/projects/${id}/leave">
-      <button class="quiet">Leave this project</button>
+      <button class="quiet" name="workspace" value="${workspace.id}">Leave this project</button>
     </form>
     ${user.admin && html`<form method="post" action="/projects/${id}/delete">
-      <button class="quiet">Delete this project</button>
+      <button class="quiet" name="workspace" value="${workspace.id}">Delete this project</button>
     </form>`}
   </section>
 </div>`);

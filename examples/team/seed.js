@@ -1,6 +1,6 @@
 // Sample data. Ana starts with a few notifications, and Finn with none.
 import { projects, users, workspaces } from './data.js';
-import { saveAddress } from './notifications.js';
+import { saveAddress, saveWorkspace } from './notifications.js';
 import { comment, invite, join } from './team.js';
 /** @import { Project, User, Workspace } from './data.js' */
 
@@ -14,9 +14,10 @@ async function addUser(name, admin = false) {
 }
 
 /** @param {string} id @param {string} name @param {User[]} members */
-function addWorkspace(id, name, members) {
+async function addWorkspace(id, name, members) {
   const workspace = { id, name, members: new Set(members) };
   workspaces.set(id, workspace);
+  await saveWorkspace(workspace);
   return workspace;
 }
 
@@ -37,8 +38,8 @@ export async function seed() {
   const eli = await addUser('Eli');
   const finn = await addUser('Finn');
 
-  const acme = addWorkspace('acme', 'Acme', [ana, ben, cleo, dev, eli, finn]);
-  const orbit = addWorkspace('orbit', 'Orbit Labs', [ana, ben, cleo]);
+  const acme = await addWorkspace('acme', 'Acme', [ana, ben, cleo, dev, eli, finn]);
+  const orbit = await addWorkspace('orbit', 'Orbit Labs', [ana, ben, cleo]);
   const launch = await addProject(acme, 'launch', 'Website launch', [ana, ben, cleo, dev, eli]);
   const roadmap = await addProject(acme, 'roadmap', 'Roadmap', [ben, cleo]);
   const research = await addProject(orbit, 'research', 'User research', [ana, cleo]);

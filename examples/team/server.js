@@ -29,9 +29,14 @@ const HEADERS = {
 const show = (page, status = 200) =>
   ({ status, headers: { 'Content-Type': 'text/html; charset=utf-8' }, body: page.source });
 
-/** @param {string} path @param {Record<string, string>} [headers] @returns {Reply} */
-const redirect = (path, headers) =>
-  ({ status: 303, headers: { Location: appUrl + path, ...headers } });
+/**
+ * Never leads to another site, whatever the path is.
+ * @param {string} path @param {Record<string, string>} [headers] @returns {Reply}
+ */
+function redirect(path, headers) {
+  const { href } = new URL(appUrl + (path.startsWith('/') ? path : '/'));
+  return { status: 303, headers: { Location: href, ...headers } };
+}
 
 const notFound = () => show(pages.failure('Page not found'), 404);
 
@@ -56,6 +61,7 @@ async function routeUser(user, method, url, form) {
   const route = [method, ...rest].join(' ');
   const said = url.searchParams.get('notice');
   const text = form.get('text') ?? '';
+  const formId = form.get('form') ?? undefined;
   const commentId = form.get('comment') ?? '';
 
   const workspace = table === 'workspaces' ? workspaces.get(id) : undefined;
@@ -65,7 +71,9 @@ async function routeUser(user, method, url, form) {
       const watch = await notify.watchWorkspace(user, workspace);
       return show(pages.workspace(user, workspace, watch, said));
     }
-    if (route === 'POST announce') return submit(path, team.announce(user, text), 'announced');
+    if (route === 'POST announce') {
+      return submit(path, team.announce(user, text, formId), 'announced');
+    }
   }
 
   const project = table === 'projects' ? projects.get(id) : undefined;
@@ -75,7 +83,7 @@ async function routeUser(user, method, url, form) {
       const watch = await notify.watchProject(user, project);
       return show(pages.project(user, project, watch, said));
     }
-    if (route === 'POST comment') return submit(path, team.comment(project, user, text));
+    if (route === 'POST comment') return submit(path, team.comment(project, user, text, formId));
     if (route === 'POST comment edit') {
       return submit(path, team.editComment(project, user, commentId, text));
     }
@@ -94,6 +102,11 @@ async function routeUser(user, method, url, form) {
     if (route === 'POST leave') {
       return submit(`/workspaces/${project.workspace.id}`, team.leave(project, user));
     }
+  }
+
+  // The second click of a double click finds that the work is done.
+  if (route === 'POST leave' || (route === 'POST delete' && !project)) {
+    return redirect(`/workspaces/${form.get('workspace')}`);
   }
   return notFound();
 }
@@ -160,10 +173,13 @@ async function route(request) {
     const id = randomBytes(32).toString('base64url');
     sessions.delete(session);
     sessions.set(id, chosen);
-    return redirect('/', { 'Set-Cookie': `team_session=${id}; ${COOKIE}` });
+    const next = url.searchParams.get('next') ?? '/';
+    return redirect(next, { 'Set-Cookie': `team_session=${id}; ${COOKIE}` });
   }
 
-  if (!user) return redirect('/login');
+  if (!user) {
+    return redirect(method === 'GET' ? `/login?next=${encodeURIComponent(target)}` : '/login');
+  }
   if (route === 'POST /logout') {
     sessions.delete(session);
     notify.loggedOut(user).catch(console.error); // a logout must not wait for the gateway

@@ -1,5 +1,5 @@
 // What users can do. The caller has checked that the user is a member of the project.
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { invitations, invitationsTo, projects, users } from './data.js';
 import * as notify from './notifications.js';
 /** @import { Project, User } from './data.js' */
@@ -29,18 +29,27 @@ function checked(input) {
   return text;
 }
 
-/** @param {Project} project @param {User} author @param {string} input */
-export async function comment(project, author, input) {
-  const comment = { id: randomUUID(), author, text: checked(input) };
-  project.comments.push(comment);
+/**
+ * Names what a form has submitted. After a double click or a reload, the name is the same.
+ * @param {User} author @param {string} text @param {string} formId differs on each page
+ */
+const idOf = (author, text, formId) =>
+  createHash('sha256').update(JSON.stringify([author.id, text, formId])).digest('hex');
+
+/** @param {Project} project @param {User} author @param {string} input @param {string} [formId] */
+export async function comment(project, author, input, formId = randomUUID()) {
+  const text = checked(input);
+  const comment = { id: idOf(author, text, formId), author, text };
+  if (!project.comments.some((c) => c.id === comment.id)) project.comments.push(comment);
   notify.projectChanged(project);
   await notify.commented(project, comment).catch(failWith('unannounced'));
 }
 
-/** @param {User} author @param {string} input */
-export async function announce(author, input) {
+/** @param {User} author @param {string} input @param {string} [formId] */
+export async function announce(author, input, formId = randomUUID()) {
   if (!author.admin) throw new Problem('forbidden');
-  await notify.announced(author, checked(input)).catch(failWith('unavailable'));
+  const text = checked(input);
+  await notify.announced(author, text, idOf(author, text, formId)).catch(failWith('unavailable'));
 }
 
 // From here to leave, the gateway comes first, so that the user can try again after a failure.
@@ -64,6 +73,7 @@ export async function editComment(project, author, id, input) {
 
 /** @param {Project} project @param {User} author @param {string} id */
 export async function deleteComment(project, author, id) {
+  if (!project.comments.some((c) => c.id === id)) return; // it has been deleted already
   const comment = ownComment(project, author, id);
   await notify.commentDeleted(project, comment).catch(failWith('unavailable'));
   project.comments = project.comments.filter((c) => c !== comment);
@@ -83,9 +93,6 @@ export async function deleteProject(project, user) {
 export async function remind(project, user, delay) {
   const minutes = REMINDER_MINUTES.get(delay);
   if (!minutes) throw new Problem('forbidden');
-
-  await notify.cancelReminder(project, user).catch(failWith('unavailable'));
-  project.reminders.delete(user);
 
   const at = new Date(Date.now() + minutes * 60_000);
   await notify.remind(project, user, at).catch(failWith('unavailable'));
@@ -113,9 +120,9 @@ export async function invite(project, from, userId) {
   if (!to || !project.workspace.members.has(to) || project.members.has(to)) {
     throw new Problem('forbidden');
   }
-  const id = invitationsTo(project).find((i) => i.to === to)?.id ?? randomUUID();
-  const invitation = { id, project, from, to };
-  invitations.set(id, invitation);
+  const earlier = invitationsTo(project).find((i) => i.to === to);
+  const invitation = earlier ?? { id: randomUUID(), project, from, to };
+  invitations.set(invitation.id, invitation);
   notify.projectChanged(project);
   await notify.invited(invitation).catch(failWith('unavailable'));
 }
