@@ -44,14 +44,25 @@ async function logOutEverywhere(userId) {
   await callHerald(`/users/${encodeURIComponent(userId)}/logout`);
 }
 
+/** The users whose series is being sent. A second click must not mix another one into it. */
+const receiving = new Set();
+
 /** @param {string} userId */
 async function sendSeries(userId) {
-  const series = randomUUID();
+  if (receiving.has(userId)) return;
 
-  for (let number = 1; number <= 30; number++) {
-    const message = { title: `Notification ${number} of 30`, number };
-    await callHerald('/notify', { userId, message }, `${series}-${number}`);
-    await sleep(500);
+  const series = randomUUID();
+  receiving.add(userId);
+
+  try {
+    for (let number = 1; number <= 30; number++) {
+      await sleep(500);
+
+      const message = { title: `Notification ${number} of 30`, number };
+      await callHerald('/notify', { userId, message }, `${series}-${number}`);
+    }
+  } finally {
+    receiving.delete(userId);
   }
 }
 

@@ -9,7 +9,7 @@ export const mayView = async (userId, id) => id === '17' && members.has(userId);
 /** @param {string} _id */
 export const loadTicket = async (_id) => ({ ...ticket });
 
-/** @param {string} _id @param {{ title?: string, status: string }} changes */
+/** @param {string} _id @param {{ title?: string, status?: string }} changes */
 export async function saveTicket(_id, changes) {
   Object.assign(ticket, changes);
   ticket.version++;

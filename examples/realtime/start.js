@@ -95,20 +95,23 @@ async function startNode(index) {
 }
 
 // nginxConfig is deploy/nginx-nodes.conf with this example's ports and folder. It also sets a cookie that tells the page
-// which node has its connection.
+// which node has its WebSocket. Other responses must not set it: a second tab shares that WebSocket, but may catch up
+// through another node.
 function nginxConfig() {
   /** @type {Record<string, string>} */
   const addresses = { 8080: site, 4000: app, 3701: nodes[0], 3702: nodes[1], 3703: nodes[2] };
 
   const shipped = readFileSync('../../deploy/nginx-nodes.conf', 'utf8')
     .replace(/127\.0\.0\.1:(\d+)/g, (_, port) => addresses[port])
-    .replaceAll('/var/log/nginx', dir)
-    .replace('proxy_buffering off;', (line) => `${line} add_header Set-Cookie "node=$node; Path=/; SameSite=Strict" always;`);
+    .replaceAll('/var/log/nginx', dir);
 
   const numbers = nodes.map((address, i) => `~${address}$ ${i + 1};`).join(' ');
+  const cookie = `map $upstream_addr $node { ${numbers} }
+    map $status $node_cookie { 101 "node=$node; Path=/; SameSite=Strict"; }
+    add_header Set-Cookie $node_cookie always;`;
   const tempPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${dir}/${name};`).join(' ');
 
-  return `pid ${dir}/nginx.pid; error_log stderr; events {} http { ${tempPaths} access_log off; map $upstream_addr $node { ${numbers} }\n${shipped}}`;
+  return `pid ${dir}/nginx.pid; error_log stderr; events {} http { ${tempPaths} access_log off; ${cookie}\n${shipped}}`;
 }
 
 startRedis('Herald’s Redis', heraldRedis, '--appendonly', 'yes');

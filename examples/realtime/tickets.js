@@ -21,7 +21,7 @@ app.get('/tickets/:id', async (req, res) => {
   res.json({ since: grant?.seq, ticket: await db.loadTicket(id) });
 });
 
-/** @param {string} id @param {{ title?: string, status: string }} changes */
+/** @param {string} id @param {{ title?: string, status?: string }} changes */
 async function updateTicket(id, changes) {
   const ticket = await db.saveTicket(id, changes);
 
@@ -43,9 +43,10 @@ app.put('/tickets/:id', async (req, res) => {
 
   const { title, status } = req.body ?? {};
   const validTitle = typeof title === 'string' && title.length <= 200;
-  if (!validTitle || !['Open', 'Waiting', 'Solved'].includes(status)) return res.sendStatus(400);
+  if (!validTitle || !['', 'Open', 'Waiting', 'Solved'].includes(status)) return res.sendStatus(400);
 
-  await updateTicket(id, title.trim() ? { title, status } : { status });
+  // An empty field keeps its value, which someone else may just have changed.
+  await updateTicket(id, { ...title.trim() && { title }, ...status && { status } });
   res.sendStatus(204);
 });
 

@@ -103,7 +103,14 @@ func TestIntegrationRealtimeExampleLosesNothingWithItsNode(t *testing.T) {
 
 	const received = `[...document.querySelectorAll("#received li")].map((e) => e.textContent)`
 
-	p.do(click("send"))
+	// A second tab shares the first one's connection, whichever node it catches up through.
+	for range 3 {
+		second := p.openAt(url)
+		second.await("the same node in a second tab", textOf("status")+` === "Connected to node `+node+`"`)
+		second.run(`location.href = "about:blank"`)
+	}
+
+	p.run(`document.getElementById("send").click(); document.getElementById("send").click()`)
 	p.await("a toast", textOf("toast")+`.endsWith("of 30")`)
 	enter(node, "Node "+node+" is down.")
 	p.await("another node", `/^Connected to node [^`+node+`]$/.test(`+textOf("status")+`)`)

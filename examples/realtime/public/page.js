@@ -36,7 +36,7 @@ function show(status, loggedIn) {
 herald.on('open', (hello) => {
   lastBeforeConnecting = hello.last;
 
-  // nginx sets this cookie when it passes a connection on (start.js).
+  // nginx sets this cookie when it passes a WebSocket on (start.js).
   const node = /\bnode=(\d)/.exec(document.cookie)?.[1];
   show(`Connected to node ${node}`, true);
 });

@@ -37,7 +37,7 @@ $('edit').onsubmit = async (/** @type {Event} */ event) => {
   event.preventDefault();
 
   const changes = { title: $('title').value, status: $('state').value };
-  if (await send('PUT', '/tickets/17', changes)) $('title').value = '';
+  if (await send('PUT', '/tickets/17', changes)) $('edit').reset();
 };
 
 $('withdraw').onclick = async () => {
