@@ -53,6 +53,7 @@ async function busy(button, work) {
 }
 
 // A fast request has ended before the second click of a double click, which would then repeat or undo it.
+/** @param {MouseEvent} event */
 function ignoreRepeatedClick(event) {
   if (event.detail < 2 || !event.target.closest('button')) return;
 
@@ -148,7 +149,11 @@ class User {
     if (this === users[0] && !$('requests').hasChildNodes()) showFirstRequest();
   }
 
-  // A reload shows the same user in this place.
+  /**
+   * Makes a reload show the same user in this place.
+   *
+   * @param {{loggedOut: boolean}} state
+   */
   remember({loggedOut}) {
     sessionStorage.setItem(`demo-user-${users.indexOf(this)}`, JSON.stringify({id: this.id, loggedOut}));
   }
@@ -158,7 +163,7 @@ class User {
     this.$('.send').reset();
     this.cards?.close();
     this.flooded();
-    if (cutPaths.has(this.path)) cut();
+    if (cutPaths.has(this.path)) setNetwork(this.path, false);
     if (this === users[0] && $('frames').hasChildNodes()) openTabs();
 
     line = {};
@@ -296,6 +301,7 @@ function showCode(title, text) {
 
 // Sends a request of the HTTP API below a demo user's path, where a cookie stands in for the API key.
 // A backend is not affected by a browser's network, so the request also works while that is cut.
+/** @param {string} method @param {string} path @param {object} [body] */
 async function callBackend(method, path, body) {
   const sender = users.find((user) => user.loggedIn);
   if (!sender) throw new Error('Log in first.');
@@ -483,22 +489,45 @@ function offerWorkspaces(user) {
 
 // --- Disturbances ---
 
-function cut() {
-  const [user] = users;
-  const off = !cutPaths.delete(user.path);
-  if (off) cutPaths.add(user.path);
-  $('cut').setAttribute('aria-pressed', String(off));
-  $('cut').textContent = off ? 'Mend the network' : 'Cut the network';
+// Any tab of this browser may hold a user's connection, so a disturbance applies to all of them.
+const otherTabs = new BroadcastChannel('demo-disturbances');
+const disturbances = {setNetwork, closeSockets};
+
+/** @param {keyof typeof disturbances} name @param {unknown[]} args */
+function disturb(name, ...args) {
+  disturbances[name](...args);
+  otherTabs.postMessage({name, args});
+}
+
+/** @param {string} path of a user @param {boolean} off */
+function setNetwork(path, off) {
+  if (off) cutPaths.add(path);
+  else cutPaths.delete(path);
+
   // The client asks whether the gateway is there, and finds out for whom it is not.
   dispatchEvent(new Event(off ? 'offline' : 'online'));
+  if (path !== users[0].path) return;
+
+  $('cut').setAttribute('aria-pressed', String(off));
+  $('cut').textContent = off ? 'Mend the network' : 'Cut the network';
+}
+
+function closeSockets() {
+  for (const {sockets} of users) for (const socket of sockets) socket.close();
+  setTimeout(() => dispatchEvent(new Event('online')), BREAK); // shortens the clients' own wait
+}
+
+function cut() {
+  const [user] = users;
+  const off = !cutPaths.has(user.path);
+  disturb('setNetwork', user.path, off);
   tell(off
     ? `${user.id} is offline. Send some notifications, then mend the network.`
     : `${user.id} is back. What was missed arrives now, each notification once.`);
 }
 
 function restart() {
-  for (const {sockets} of users) for (const socket of sockets) socket.close();
-  setTimeout(() => dispatchEvent(new Event('online')), BREAK); // shortens the clients' own wait
+  disturb('closeSockets');
   tell('Both connections are closed, as when a gateway restarts. The clients return and resume.');
 }
 
@@ -565,6 +594,7 @@ async function start() {
   users.push(new User($('app')), new User());
   users.forEach((user, i) => user.name(logins[i].id));
   addEventListener('click', ignoreRepeatedClick, true);
+  otherTabs.addEventListener('message', ({data}) => disturbances[data.name](...data.args));
   offerScenes();
   offerWorkspaces(users[0]);
   offerCards(users[0]);

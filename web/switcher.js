@@ -18,7 +18,7 @@ const workspaces = [
 const span = (className, textContent = '') => Object.assign(document.createElement('span'), {className, textContent});
 
 export class Switcher {
-  current = workspaces[0];
+  current = workspaces.find(({id}) => id === sessionStorage.getItem('demo-workspace')) ?? workspaces[0];
 
   #buttons = /** @type {{workspace: Workspace, button: HTMLElement, badge: HTMLElement}[]} */ ([]);
   #herald = /** @type {any} */ (undefined);
@@ -62,6 +62,7 @@ export class Switcher {
     button.append(span('logo'), `${workspace.name} `, badge);
     button.addEventListener('click', () => {
       this.current = workspace;
+      sessionStorage.setItem('demo-workspace', workspace.id); // or a reload would open the other workspace's card
       this.#draw();
       changed();
     });

@@ -83,14 +83,17 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	t.Parallel()
 	g := gatewaytest.Start(t)
 	b := startBrowser(t, g)
+	first := b.openDemo("alice")
 	p := b.openDemo("alice")
 
-	// The second click of a double click would mend the network again.
+	// The first tab has the connection. The second click of a double click would mend the network again.
 	p.run(`for (const detail of [1, 2]) document.getElementById("cut").dispatchEvent(new MouseEvent("click", {detail, bubbles: true}))`)
 	p.awaitState("alice", "waiting")
+	first.await("the other tab's button", textOf("cut")+` === "Mend the network"`)
 	p.do(click("cut"))
 	p.awaitState("alice", "open")
 
+	p.switchTo("app", "globex") // which must survive the reload
 	p.play("comments", 5)
 	p.awaitItem("alice", "Ship it")
 	p.run(items("alice", "Ship it") + `[0].querySelector("a").click()`)
