@@ -5,7 +5,8 @@ import { pausedBySetting, report } from './nodes.js';
 import { isOld, showQueues } from './queues.js';
 
 /**
- * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null, paused: boolean, failing: boolean,
+ * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null,
+ *   listedAtLeast?: boolean, suppressed?: number, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
  *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
  * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, restored?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
@@ -47,11 +48,11 @@ function details(c, unreported) {
 }
 
 /**
- * failedLink has the length of the list that it opens, which outlasts the nodes' counters.
+ * failedLink counts the failures on the page that it opens, except those that were resent. That list outlasts the nodes' counters.
  * @param {Channel} c
  */
-function failedLink({ name, listed }) {
-  const count = listed?.toLocaleString() ?? '?';
+function failedLink({ name, listed, listedAtLeast }) {
+  const count = listed === null ? '?' : listed.toLocaleString() + (listedAtLeast ? '+' : '');
   const label = `${channelName(name)}: ${count} failed. Show who was missed`;
   return element('a', { id: `failed-${name}`, className: String(count) === '0' ? 'soft' : '', href: `failures?${new URLSearchParams({ channel: name })}`, title: label, ariaLabel: label }, count);
 }
@@ -61,9 +62,12 @@ function failedLink({ name, listed }) {
  * @param {Channel} c
  */
 function failedCell(c) {
-  if (!c.nodes && !c.listed) return cell('Failed', '');
-  if (c.failed <= (c.listed ?? 0)) return cell('Failed', failedLink(c));
-  return cell('Failed', failedLink(c), element('small', {}, `${c.failed.toLocaleString()} since the nodes started`));
+  if (!c.nodes && !c.listed && !c.suppressed) return cell('Failed', '');
+
+  const notes = [];
+  if (c.suppressed) notes.push(`${c.suppressed.toLocaleString()}${c.listedAtLeast ? '+' : ''} more skipped after bounces`);
+  if (c.failed > (c.listed ?? 0)) notes.push(`${c.failed.toLocaleString()} since the nodes started`);
+  return cell('Failed', failedLink(c), ...notes.map((text) => element('small', {}, text)));
 }
 
 /**
@@ -96,7 +100,7 @@ function row(c, { unreported, atLeast }) {
  * @param {Channel} c @param {List} list
  */
 function isUnused(c, { unreported }) {
-  const hasFigures = c.sent || c.waiting || c.failed || c.listed || c.lastError || c.paused || c.trouble;
+  const hasFigures = c.sent || c.waiting || c.failed || c.listed || c.suppressed || c.lastError || c.paused || c.trouble;
   return !hasFigures && !unreported && (!c.nodes || (c.name === 'webpush' && state(c)[0] === 'on'));
 }
 

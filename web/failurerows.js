@@ -35,6 +35,9 @@ export const rowId = (f) => JSON.stringify([f.userId, f.channel, f.reason, f.det
 export const isMissed = (f) => f.state === 'failed' || f.state === 'skipped';
 
 /** @param {Failure} f */
+export const isSuppressed = (f) => f.reason === 'suppressed';
+
+/** @param {Failure} f */
 export const canResend = (f) => isMissed(f) || f.state === 'sent_elsewhere';
 
 /**
@@ -78,7 +81,7 @@ function badges(repeats) {
   });
 }
 
-/** @param {Failure[]} repeats newest first @param {(() => void) | null} resend null if the key may not resend */
+/** @param {Failure[]} repeats newest first @param {((event: MouseEvent) => void) | null} resend null if the key may not resend */
 export function row(repeats, resend) {
   const [f] = repeats;
   const action = element('td', { role: 'cell' });
@@ -92,7 +95,7 @@ export function row(repeats, resend) {
     cell('Time', time(f.at)),
     element('th', { scope: 'row', role: 'rowheader' }, element('a', { href: timelineOf(f), ...newTab }, element('bdi', {}, f.userId))),
     cell('Notification', ...notifications(repeats)),
-    cell('Channel', channelName(f.channel), element('small', {}, f.reason.replaceAll('_', ' '))),
+    cell('Channel', channelName(f.channel), element('small', {}, isSuppressed(f) ? 'skipped' : f.reason.replaceAll('_', ' '))),
     cell('Response', element('bdi', { className: f.detail ? '' : 'soft' }, f.detail || 'No response is recorded.')),
     cell('Now', ...badges(repeats)),
     action));

@@ -1,6 +1,6 @@
 // The page of failed messages: who was missed, what the service said, and sending again. It needs a key.
 import { confirm, progress } from './confirm.js';
-import { canResend, header, isMissed, messageId, messages, row, rowId } from './failurerows.js';
+import { canResend, header, isMissed, isSuppressed, messageId, messages, row, rowId } from './failurerows.js';
 import { $, channelName, channelNames, element, group, pasted, plural } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
@@ -13,6 +13,7 @@ const channel = /** @type {HTMLSelectElement} */ ($('channel'));
 
 let requests = 0; // a response to an earlier one is dropped
 let mayResend = false;
+let partial = false; // older failures may have been dropped
 let resending = false;
 let pollTimer = 0;
 
@@ -20,8 +21,8 @@ let pollTimer = 0;
 let failures = [];
 /** @type {Map<string, HTMLElement>} the table's rows by their content, so that an unchanged one stays open and focused */
 let rendered = new Map();
-/** @type {Map<string, number>} by messageId, the stateAt when it was resent: it is queued until it has a later record */
-const requested = new Map();
+/** @type {Set<string>} the failures that were left out of a resend, as JSON. A colleague's resend may not show yet. */
+const contested = new Set();
 
 /** @param {string} level @param {string} text */
 function verdict(level, text) {
@@ -45,6 +46,9 @@ function shown() {
   return failures.filter((f) => [f.userId, f.notification, f.title, f.kind, f.detail].some((field) => pasted(`${field ?? ''}`).toLowerCase().includes(text)));
 }
 
+/** @param {number} n */
+const is = (n) => (n === 1 ? 'is' : 'are');
+
 /** @param {number} matching */
 function summarize(matching) {
   const where = channel.value ? `for ${channelName(channel.value)}` : 'on all channels';
@@ -53,11 +57,22 @@ function summarize(matching) {
     return;
   }
 
+  const suppressed = failures.filter(isSuppressed).length;
+  const failed = failures.length - suppressed;
+  const missed = messages(failures.filter(isMissed)).length;
+  const queued = failures.filter((f) => f.state === 'pending').length;
   const sent = failures.filter((f) => f.state === 'sent').length;
-  const sentences = [`${plural(failures.length, 'failure')} ${failures.length === 1 ? 'is' : 'are'} recorded ${where}.`];
-  if (sent) sentences.push(`${sent.toLocaleString()} ${sent === 1 ? 'has' : 'have'} been sent since.`);
-  if (matching < failures.length) sentences.push(`The filter matches ${matching.toLocaleString()}.`);
-  verdict(sent === failures.length ? 'ok' : 'none', sentences.join(' '));
+
+  const sentences = [
+    missed && `${plural(missed, 'message')} ${is(missed)} still not sent.`,
+    `${plural(failed, 'failure')} ${is(failed)} recorded ${where}.`,
+    suppressed && `${plural(suppressed, 'more email')} ${suppressed === 1 ? 'was' : 'were'} skipped, because a bounce had blocked the address.`,
+    sent && `${sent.toLocaleString()} ${sent === 1 ? 'has' : 'have'} been sent since.`,
+    queued && `${queued.toLocaleString()} ${is(queued)} queued.`,
+    partial && 'There may be more: Herald keeps only the newest 1,000 failures of each channel, and as many skipped emails.',
+    matching < failures.length && `The filter matches ${matching.toLocaleString()}.`,
+  ];
+  verdict(sent === failures.length && !partial ? 'ok' : 'none', sentences.filter(Boolean).join(' '));
 }
 
 function render() {
@@ -66,8 +81,10 @@ function render() {
   rendered = new Map();
   for (const repeats of group(matching, rowId)) {
     const content = JSON.stringify(repeats);
-    const resendRow = mayResend ? () => resend(repeats, false) : null;
-    rendered.set(content, previous.get(content) ?? row(repeats, resendRow));
+    const resendRow = (/** @type {MouseEvent} */ event) => {
+      if (event.detail <= 1) resend(repeats, false); // by the second click of a double click, the row may have changed
+    };
+    rendered.set(content, previous.get(content) ?? row(repeats, mayResend ? resendRow : null));
   }
 
   const focused = /** @type {HTMLElement | null} */ ($('failures').querySelector(':focus'));
@@ -86,16 +103,10 @@ function clear() {
   clearTimeout(pollTimer);
   failures = [];
   rendered.clear();
-  requested.clear();
+  contested.clear();
   progress('none', '');
   $('failures').replaceChildren();
   $('list').hidden = true;
-}
-
-/** @param {Failure} f @returns {Failure} */
-function withRequest(f) {
-  const queued = canResend(f) && f.stateAt <= (requested.get(messageId(f)) ?? 0);
-  return queued ? { ...f, state: 'pending', note: '' } : f;
 }
 
 /**
@@ -116,10 +127,11 @@ async function refresh(pollDelay = 1000) {
 
       all.push(...page.failures);
       mayResend = page.mayResend;
+      partial = page.partial;
       before = page.next;
     } while (before);
 
-    failures = all.map(withRequest);
+    failures = all;
     for (const f of failures) offer(f.channel);
     render();
     return true;
@@ -127,7 +139,7 @@ async function refresh(pollDelay = 1000) {
     if (request === requests) verdict('bad', `The failures cannot be read: ${/** @type {LoadError} */ (error).message}`);
     return false;
   } finally {
-    if (request === requests && failures.some((f) => f.state === 'pending')) {
+    if (request === requests && failures.some((f) => f.state === 'pending' || contested.has(JSON.stringify(f)))) {
       pollTimer = window.setTimeout(refresh, pollDelay, Math.min(pollDelay * 1.5, 60_000));
     }
   }
@@ -136,46 +148,54 @@ async function refresh(pollDelay = 1000) {
 /** @param {Failure[]} list @returns {Promise<boolean>} */
 function confirmResend(list) {
   const users = new Set(list.map((f) => f.userId));
+  const bounces = list.some((f) => f.channel === 'email') ? ' Addresses that have bounced are tried again.' : '';
   return confirm(`Resend ${plural(list.length, 'message')} to ${plural(users.size, 'user')}?`, 'Resend', [element('p', {},
-    'Messages that are queued, or have been sent or read since, are left out. Preferences and quiet hours apply, and nothing is added to an inbox. Addresses that have bounced are tried again.')]);
+    `Messages that are queued, or have been sent or read since, are left out. Preferences and quiet hours apply, and nothing is added to an inbox.${bounces}`)]);
 }
 
 /**
- * queue resends one message. If that needs a suppression to be lifted, it asks, unless the reader has agreed already.
- * @param {Failure} f @param {boolean} liftSuppression @returns {Promise<boolean>} whether the reader has agreed by now
+ * queue resends one message, and reports whether it was still missing. The gateway decides that, because a colleague may be
+ * resending it too. If that needs a suppression to be lifted, it asks, unless the operator has agreed already.
+ * @param {Failure} f @param {{liftSuppression: boolean, seenAt: number}} consent what the operator has agreed to, and has seen
+ * @returns {Promise<boolean>}
  */
-async function queue(f, liftSuppression) {
-  const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel });
-  if (liftSuppression && f.channel === 'email') query.set('liftSuppression', 'true');
+async function queue(f, consent) {
+  const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel, seenAt: String(consent.seenAt) });
+  if (consent.liftSuppression && f.channel === 'email') query.set('liftSuppression', 'true');
 
   try {
-    await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
-    return liftSuppression;
+    const response = await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
+    return response.queued !== false; // a node of an older release always queues it
   } catch (error) {
-    if (/** @type {LoadError} */ (error).status !== 409 || liftSuppression) throw error;
+    if (/** @type {LoadError} */ (error).status !== 409 || consent.liftSuppression) throw error;
   }
 
   const warning = element('p', {}, 'It has bounced, so Herald sends nothing to it. Go on only if it works now, because further bounces harm all your email.');
-  if (!await confirm(`Try the address of ${f.userId} again?`, 'Try it again', [warning])) throw new Error('the address stays blocked.');
-  return queue(f, true);
+  consent.liftSuppression = await confirm(`Try the address of ${f.userId} again?`, 'Try it again', [warning]);
+  if (!consent.liftSuppression) throw new Error('the address stays blocked.');
+
+  return queue(f, consent);
 }
 
 /**
  * queueEach resends messages, oldest first. It stops at an error that the rest would meet too.
- * @param {Failure[]} list @param {boolean} confirmed whether the reader has agreed to try addresses that have bounced
+ * @param {Failure[]} list @param {Parameters<typeof queue>[1]} consent
  */
-async function queueEach(list, confirmed) {
-  let liftSuppression = confirmed;
+async function queueEach(list, consent) {
   let queued = 0;
+  let leftOut = 0;
   let problem = '';
 
   for (const f of [...list].reverse()) {
     progress('wait', `Queued ${queued} of ${list.length}. Keep this page open.`);
 
     try {
-      liftSuppression = await queue(f, liftSuppression);
-      requested.set(messageId(f), f.stateAt);
-      queued++;
+      if (await queue(f, consent)) {
+        queued++;
+      } else {
+        leftOut++;
+        contested.add(JSON.stringify(f));
+      }
     } catch (error) {
       const { status, message } = /** @type {LoadError} */ (error);
       problem = message;
@@ -183,12 +203,14 @@ async function queueEach(list, confirmed) {
     }
   }
 
-  if (problem) progress('bad', `Queued ${queued} of ${plural(list.length, 'message')}. The rest could not be queued: ${problem}`);
-  else progress('none', `Queued ${plural(queued, 'message')}. Each row shows the result.`);
+  const others = leftOut ? ` ${leftOut.toLocaleString()} ${is(leftOut)} queued, sent or read already.` : '';
+  if (problem) progress('bad', `Queued ${queued} of ${plural(list.length, 'message')}.${others} The rest could not be queued: ${problem}`);
+  else if (queued) progress('none', `Queued ${plural(queued, 'message')}.${others} Each row shows the result.`);
+  else progress('none', `Nothing is left to resend.${others}`);
 }
 
 /**
- * resend reads the list again first, because a colleague may have resent the same messages.
+ * resend reads the list again first, which saves the requests for messages that a colleague has resent.
  * @param {Failure[]} chosen @param {boolean} all whether they are all rows, which needs a confirmation
  */
 async function resend(chosen, all) {
@@ -198,17 +220,16 @@ async function resend(chosen, all) {
 
   const ids = new Set(chosen.map(messageId));
   const remaining = () => messages(failures.filter(all ? isMissed : canResend).filter((f) => ids.has(messageId(f))));
+  const seenAt = all ? 0 : Math.max(...chosen.map((f) => f.stateAt));
 
   try {
     if (all && !await confirmResend(remaining())) return;
 
-    if (!await refresh()) {
-      progress('bad', 'Nothing was resent, because the list could not be read.');
-    } else if (!remaining().length) {
-      progress('none', 'Nothing is left to resend.');
-    } else {
-      await queueEach(remaining(), all);
+    if (await refresh()) {
+      await queueEach(remaining(), { liftSuppression: all, seenAt });
       await refresh();
+    } else {
+      progress('bad', 'Nothing was resent, because the list could not be read.');
     }
   } finally {
     resending = false;

@@ -1,5 +1,5 @@
 // What stands beside a user's notifications: contact, preferences, topics, devices and connections.
-import { $, bytes, channelName, element, moment } from './format.js';
+import { $, bytes, channelName, element, moment, withChannelLabels } from './format.js';
 import { labels, time } from './timeline.js';
 
 /**
@@ -150,7 +150,7 @@ function repair(u, { at, text }) {
 
   const title = u.notifications.find((a) => a.id === Number(id))?.title;
   const name = title ? ['“', element('bdi', {}, title), '”'] : ['A notification'];
-  return item(time(at), ' ', ...name, text.slice(named.length));
+  return item(time(at), ' ', ...name, withChannelLabels(text.slice(named.length)));
 }
 
 /** @param {User} u */

@@ -10,13 +10,13 @@ import { kindLabel } from './timeline.js';
  * @typedef {{workspace?: string, kind: string, at?: number, how: string}} Unsubscribe
  * @typedef {{id: number, kind?: string, title?: string, reason: string, declined: boolean}} Missed
  * @typedef {{resubscribe: {ends: Unsubscribe[], needsConsent: boolean},
- *   resend: {missed: Missed[], withDeclined: Missed[], suppressed: boolean, noAddress: boolean, stillOff?: number}}} Plan
+ *   resend: {missed: Missed[], withDeclined: Missed[], discarded?: Missed[], suppressed: boolean, noAddress: boolean, stillOff?: number}}} Plan
  * @typedef {import('./profile.js').User & {userId: string, summary?: {email: {reason: string}},
  *   notifications: import('./timeline.js').Answer[]}} User
  * @typedef {(path: string, body?: object) => Promise<any>} Call a request about one user; with a body it is a POST
  */
 
-const maxResent = 20; // by one request
+const maxMissed = 20; // in each list of a Plan
 const pollDelays = [1000, 2000, 4000, 8000]; // in milliseconds, for resent emails that are still queued
 
 /** @type {Record<string, string>} */
@@ -72,38 +72,57 @@ async function resubscribe(u, call) {
   return `${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so email is back on.`;
 }
 
-/** @param {Missed[]} list */
-function preview(list) {
-  if (!list.length) return [paragraph('Nothing has failed. The user has only missed what they had declined, so there is nothing to resend unless you tick the box.')];
+/** @param {Missed[]} list @param {boolean} partial */
+function preview(list, partial) {
+  if (!list.length) return [paragraph('Nothing has failed, so there is nothing to resend unless you tick a box.')];
 
   const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : '', m.reason === 'discarded' ? ' (discarded by the operator)' : ''));
-  const limit = list.length < maxResent ? '' : ` These are the newest ${maxResent}; resend again for any older ones.`;
+  const limit = partial ? ' These are the newest; resend again for any older ones.' : '';
   return [paragraph(`This sends ${plural(list.length, 'unread notification')} by email, one email each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
 }
 
 /** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */
 async function resend(u, call) {
-  const { missed, withDeclined, suppressed } = /** @type {Plan} */ (await call('repairs.json')).resend;
+  const { missed, withDeclined, discarded = [], suppressed } = /** @type {Plan} */ (await call('repairs.json')).resend;
   if (u.userId !== user?.userId) return '';
-  if (!withDeclined.length) return 'Nothing is left to resend.';
+  if (!withDeclined.length && !discarded.length) return 'Nothing is left to resend.';
 
   const declined = withDeclined.filter((m) => m.declined).length;
-  const include = checkbox('include-declined', !missed.length, `Also send ${plural(declined, 'notification')} that the user had declined, by turning email off. They have asked for that.`);
+  const includeDeclined = checkbox('include-declined', false, `Also send ${plural(declined, 'notification')} that the user had declined, by turning email off. They have asked for that.`);
+  const includeDiscarded = checkbox('include-discarded', false, `Also send ${discarded.length === maxMissed ? 'the newest ' : ''}${plural(discarded.length, 'notification')} whose email an operator had discarded, for example to stop a flood.`);
   const lift = checkbox('lift-suppression', true, 'Try this address again, although it has bounced. I have checked that it works now; further bounces harm all your email.');
-  const list = element('div', {}, ...preview(missed));
-  include.input.onchange = () => list.replaceChildren(...preview(include.input.checked ? withDeclined : missed));
+
+  const list = element('div', {});
+  const chosen = () => [includeDeclined.input.checked ? withDeclined : missed, includeDiscarded.input.checked ? discarded : []];
+  const update = () => {
+    const all = chosen().flat();
+    list.replaceChildren(...preview(all, chosen().some((part) => part.length === maxMissed)));
+    includeDeclined.input.required = !all.length;
+    includeDiscarded.input.required = !all.length;
+  };
+  includeDeclined.input.onchange = update;
+  includeDiscarded.input.onchange = update;
+  update();
 
   const agreed = await confirm(`Resend to ${u.contact?.email ?? u.userId}?`, 'Resend', [
     list,
     paragraph('Their preferences and quiet hours apply, and nothing is added to their inbox. The timeline will show that you did this.'),
-    ...(declined ? [include.label] : []),
+    ...(declined ? [includeDeclined.label] : []),
+    ...(discarded.length ? [includeDiscarded.label] : []),
     ...(suppressed ? [lift.label] : []),
   ]);
   if (!agreed) return '';
 
-  const { resent } = await call('resend-missed.json', { includeDeclined: include.input.checked, liftSuppression: lift.input.checked });
+  const { resent } = await call('resend-missed.json', {
+    ids: chosen().flat().map((m) => m.id),
+    includeDeclined: includeDeclined.input.checked,
+    includeDiscarded: includeDiscarded.input.checked,
+    liftSuppression: lift.input.checked,
+  });
+  if (!resent.length) return 'Nothing is left to resend: these are queued, sent or read already.';
+
   follow(u.userId, new Set(resent.map((/** @type {Missed} */ m) => m.id)));
-  return resent.length ? `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for email. The rows below show the result.` : 'Nothing is left to resend.';
+  return `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for email. The rows below show the result.`;
 }
 
 /**
@@ -167,11 +186,13 @@ function offer(canResubscribe, canResend, note) {
 }
 
 /** @param {Plan} plan */
-function offerPlan({ resubscribe: { ends }, resend: { withDeclined, noAddress, stillOff } }) {
+function offerPlan({ resubscribe: { ends }, resend: { withDeclined, discarded = [], noAddress, stillOff } }) {
+  const hasMissed = withDeclined.length + discarded.length > 0;
+
   let note = '';
-  if (noAddress && withDeclined.length) note = 'Once your app has stored an address, you can resend what was missed.';
+  if (noAddress && hasMissed) note = 'Once your app has stored an address, you can resend what was missed.';
   else if (ends.length && stillOff) note = 'After that, you can resend what was missed.';
-  offer(ends.length > 0, withDeclined.length > 0 && !noAddress, note);
+  offer(ends.length > 0, hasMissed && !noAddress, note);
 }
 
 /**

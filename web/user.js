@@ -54,8 +54,8 @@ function showNotifications({ userId, next, note, problem, kindLabels }, list, re
 const emailLevels = { ok: 'ok', seen_in_app: 'ok', turned_off: 'wait', paused: 'wait', no_receiver: 'bad', suppressed: 'bad', failed: 'bad' };
 
 // headline shows the first sentence of the worst news, and lists everything else below it. A failure on any channel is
-// worse than the finding about email, unless email cannot be delivered at all.
-function headline({ summary, known, problem, text, plainText, newestFailure }) {
+// worse than the finding about email, unless emails were wanted and cannot be delivered at all.
+function headline({ summary, known, problem, text, plainText, newestFailure, notifications }) {
   if (problem) return verdict('bad', text);
   if (!known) return verdict('none', text, 'You can also search for the user’s whole email address.');
 
@@ -65,7 +65,8 @@ function headline({ summary, known, problem, text, plainText, newestFailure }) {
   const [cause, schedule] = email.plainText.split(/(?<=\.) (?=The next email is due)/); // so that the advice follows its cause
   const aboutEmail = [cause, email.plainAdvice ?? email.advice, schedule];
   const aboutFailure = failure ? [failure.plainText ?? failure.text, failure.plainAdvice] : [];
-  const [worst, ...others] = level === 'bad' ? [...aboutEmail, ...aboutFailure] : [...aboutFailure, ...aboutEmail];
+  const emailIsWorst = level === 'bad' && notifications.some((a) => a.channels?.email);
+  const [worst, ...others] = emailIsWorst ? [...aboutEmail, ...aboutFailure] : [...aboutFailure, ...aboutEmail];
 
   const [first, rest] = splitFirstSentence(worst);
   const items = [rest, ...others, plainText].filter(Boolean).map((line) => element('li', {}, ...prose(line)));

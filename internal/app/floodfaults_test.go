@@ -208,8 +208,11 @@ func TestAdminListenerRejectsWhatItWouldIgnore(t *testing.T) {
 	m.awaitWaiting(0)
 	m.awaitEmail(id, "discarded")
 
-	// Support's button follows the timeline's advice.
-	expectAnswer(t, admin.Do("POST", "/resend-missed.json?user=ana", "{}", key), 200, id)
+	// Support's button undoes a discard only if it is asked to.
+	expectAnswer(t, admin.Do("POST", "/resend-missed.json?user=ana", `{"includeDeclined":true}`, key), 200, `"resent":[]`)
+	expectAnswer(t, admin.Do("POST", "/resend-missed.json?user=ana", `{"includeDiscarded":true,"ids":[1]}`, key), 200, `"resent":[]`)
+	expectAnswer(t, admin.Do("POST", "/resend-missed.json?user=ana", `{"ids":"all"}`, key), 400, "array of notification ids")
+	expectAnswer(t, admin.Do("POST", "/resend-missed.json?user=ana", `{"includeDiscarded":true}`, key), 200, id)
 	m.awaitEmail(id, "sent")
 }
 

@@ -11,6 +11,11 @@ var (
 		Doc:   "pending [resends](pause-sending.md#resend-a-notification) by channel and notification",
 		Shows: keyschema.Each("pendingResends", showResend),
 	})
+	resendClaimsFamily = keyschema.Declare(keyschema.Family{
+		Name: "user:{id}:resendclaims", Type: keyschema.ZSet, Ends: keyschema.AfterTime, Life: resendClaimLife,
+		Doc:   "the messages that an operator has just resent, by the time (ms) at which they had failed",
+		Shows: keyschema.Nothing("it is a lock"),
+	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: scheduledQueue, Pending: keyschema.Fallbacks,
 		Doc: "the timers of daily and weekly digests",

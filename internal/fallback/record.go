@@ -339,6 +339,7 @@ func (f *Fallback) journal(it *sendpolicy.Item, o outcome, list []inbox.Delivery
 
 		f.past.Add(history.Event{
 			At: time.UnixMilli(d.At), What: history.Outcome, UserID: it.UserID, ID: it.ID, Ref: it.Channel.Name, Why: string(d.Outcome), Detail: string(text),
+			Resent:  it.Resend != 0,
 			NoHurry: d.Outcome == inbox.DeliverySent && !it.Replaced() && f.channelOf(it).queue.HasBacklog(), // the receipt has it, and more will follow
 		})
 	}

@@ -64,24 +64,28 @@ var (
 // a *notify.FieldError if one of the channels is not configured on any node. It can also fail with redisx.ErrUnavailable,
 // after which the call should be repeated.
 func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, channels []string) (found bool, _ error) {
-	g, err := f.boxes.Group(ctx, userID, id)
-	if err != nil {
+	items, err := f.resendItems(ctx, userID, id, channels)
+	if err != nil || len(items) == 0 {
 		return false, err
 	}
 
-	n := g.Notification
-	if notify.NoBell(n.JSON) && slices.ContainsFunc(channels, func(name string) bool { return !via.Of(name).Standalone }) {
-		return true, &notify.FieldError{Field: "via", Problem: `must be ["email"], because it was published with "inbox":false`}
+	return true, f.queueResends(ctx, items...)
+}
+
+// resendItems returns the item of a new resend for each channel, or none if the notification is gone.
+func (f *Fallback) resendItems(ctx context.Context, userID string, id notify.ID, channels []string) (items []*sendpolicy.Item, _ error) {
+	g, err := f.boxes.Group(ctx, userID, id)
+	if err != nil {
+		return nil, err
 	}
 
-	if g.ID != id {
-		event := g.Event(id)
-		// A group combines several notifications (its events) into one inbox item. Only the newest event of each kind
-		// can be resent, and the message for that event also covers the earlier events.
-		if event == nil || event.Gone || event.ReceiptID != id || !g.NewestOfKind(event) {
-			return false, nil
-		}
-		n = event.Notification
+	if notify.NoBell(g.JSON) && slices.ContainsFunc(channels, func(name string) bool { return !via.Of(name).Standalone }) {
+		return nil, &notify.FieldError{Field: "via", Problem: `must be ["email"], because it was published with "inbox":false`}
+	}
+
+	n, found := g.Resendable(id)
+	if !found {
+		return nil, nil
 	}
 
 	number := time.Now().UnixMilli()
@@ -93,26 +97,34 @@ func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, chan
 
 	served, err := f.servedChannels(ctx, channels)
 	if err != nil {
-		return true, err
-	}
-
-	if f.d.EndSuppression != nil && slices.ContainsFunc(served, func(ch *channel) bool { return ch.StoredAddress }) {
-		if err := f.d.EndSuppression(ctx, userID); err != nil {
-			return true, err
-		}
+		return nil, err
 	}
 
 	for _, ch := range served {
 		it := knownItem(ch, userID, id, number)
 		it.Urgency = notify.UrgencyOf(n.JSON)
 		it.Labels = notify.LabelsOf(n.JSON)
+		items = append(items, it)
+	}
 
-		if err := f.queueResend(ctx, it); err != nil {
-			return true, err
+	return items, nil
+}
+
+// queueResends queues one user's items, after it has ended a suppression that would stop them.
+func (f *Fallback) queueResends(ctx context.Context, items ...*sendpolicy.Item) error {
+	if f.d.EndSuppression != nil && slices.ContainsFunc(items, func(it *sendpolicy.Item) bool { return it.Channel.StoredAddress }) {
+		if err := f.d.EndSuppression(ctx, items[0].UserID); err != nil {
+			return err
 		}
 	}
 
-	return true, nil
+	for _, it := range items {
+		if err := f.queueResend(ctx, it); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // PendingResends returns, for each user, the notifications that wait to be resent on a channel. It fails with
@@ -183,12 +195,6 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 	}
 
 	it.Resend = marker[0]
-	f.past.Add(history.Event{
-		At: time.UnixMilli(it.Resend), What: history.Channel, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
-	})
-	f.past.Add(history.Event{
-		At: time.UnixMilli(it.Resend), What: history.Repaired, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
-	})
 
 	entry := delayed.Entry{UserID: userID, Added: marker[1]}
 	entry.Text = sendpolicy.QueueEntry{
@@ -201,6 +207,14 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 	if err != nil {
 		return err
 	}
+
+	// Written any earlier, these would show a resend that could not be queued as pending, and nobody would repeat it.
+	f.past.Add(history.Event{
+		At: time.UnixMilli(it.Resend), What: history.Channel, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
+	})
+	f.past.Add(history.Event{
+		At: time.UnixMilli(it.Resend), What: history.Repaired, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
+	})
 
 	_, err = f.markResend(ctx, "confirm", it)
 	f.warnUnrecorded(err) // the resend is sent even if its marker stays unconfirmed

@@ -82,9 +82,24 @@ func (g *Group) Event(id notify.ID) *GroupEvent {
 	return nil
 }
 
-// NewestOfKind reports whether the group holds no later event of an event's kind.
-func (g *Group) NewestOfKind(e *GroupEvent) bool {
+// newestOfKind reports whether the group holds no later event of an event's kind.
+func (g *Group) newestOfKind(e *GroupEvent) bool {
 	return !slices.ContainsFunc(g.Events, func(other *GroupEvent) bool { return other.ID > e.ID && other.Kind == e.Kind })
+}
+
+// Resendable returns the notification that a resend of the ID would send. Of a group's events, only the newest of each
+// kind can be resent, and its message also covers the earlier ones.
+func (g *Group) Resendable(id notify.ID) (_ Notification, found bool) {
+	if g.ID == id {
+		return g.Notification, true
+	}
+
+	event := g.Event(id)
+	if event == nil || event.Gone || event.ReceiptID != id || !g.newestOfKind(event) {
+		return Notification{}, false
+	}
+
+	return event.Notification, true
 }
 
 // These methods fail with redisx.ErrUnavailable. A group that they do not find has the ID 0.

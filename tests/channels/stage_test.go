@@ -211,6 +211,7 @@ func (s *stage) health() (h health) {
 type dashboardRow struct {
 	Name    string
 	Waiting json.Number
+	Listed  int
 	Trouble struct{ Reply string }
 }
 

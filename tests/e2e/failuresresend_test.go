@@ -38,18 +38,13 @@ func TestIntegrationOneActionResendsAllThatABrokenRelayRejected(t *testing.T) {
 
 	browser := startBrowser(t, g)
 	url := behindLoginProxy(t, g) + "/failures"
-	askToResendAll := func(p *tab) {
-		p.await("an idle page", `document.getElementById("failures").ariaBusy !== "true"`)
-		p.run(`document.getElementById("resend-all").click()`)
-		p.await("the confirmation", confirmationIsOpen)
-		p.awaitRow("confirm", "Resend 200 messages to 200 users?")
-	}
+	const question = "Resend 200 messages to 200 users?"
 	open := func() *tab {
 		p := browser.openAt(url)
 		p.awaitShown("login", "needs an API key")
 		p.submit("key", gatewaytest.Key)
 		p.awaitRow("verdict", "200 failures are recorded")
-		askToResendAll(p)
+		p.askToResendAll(question)
 		return p
 	}
 
@@ -58,7 +53,7 @@ func TestIntegrationOneActionResendsAllThatABrokenRelayRejected(t *testing.T) {
 	p.picture("failures-confirm.png")
 	p.run(`document.getElementById("cancel").click()`)
 
-	askToResendAll(p)
+	p.askToResendAll(question)
 	p.run(`document.getElementById("proceed").click()`)
 	p.awaitRow("verdict", "200 have been sent since")
 	p.await("nothing to resend", `document.getElementById("resend-all").disabled && !document.querySelector("#failures button")`)

@@ -74,6 +74,7 @@ var repairScenes = []scene{
 			p.timeline("timeline", id)
 
 			p.record("failures page", p.adminWithKey("POST /resend?user=resent&channel=webpush&notification="+id, operatorLogin))
+			p.send("POST /users/$user/notifications/"+id+"/resend", `{"via":["webpush"]}`, key) // the page leaves out what was sent
 			p.record("second push", decode(browser.Await(p.t, 2).Payload))
 		}
 	}},

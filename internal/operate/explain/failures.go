@@ -23,12 +23,14 @@ import (
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
 	"herald/internal/notify/via"
+	"herald/internal/recipients"
 	"herald/internal/redis/redisx"
 )
 
 // Limit: The list of failures does not count people. Each device, and each notification of a digest, has its own
 // entry, with its last failure. Of webhooks, only notification.unacked is listed. Addresses are masked there, but a
-// user id that is an address is not.
+// user id that is an address is not. A node of release 0.13.0 does not erase a user from suppressedList and resentList,
+// whose entries then stay for the retention.
 
 // failuresKey: zset with all scores 0; a channel's last failuresKept failures, each as its cursor, a tab and its JSON.
 // Lives for the retention after the last one.
@@ -41,6 +43,46 @@ func (j *Journal) failuresKey(channel string) string {
 func (j *Journal) missedKey(channel string) string { return missedFamily.Key(j.keys, channel) }
 
 const failuresKept = 1000 // for each channel
+
+// Two more kinds of lists are stored like a channel's, so that their entries cannot push its failures out. suppressedList
+// has the emails that were skipped because their address had bounced. resentList has the resends that were sent.
+const (
+	suppressedList = "email_suppressed"
+	resentSuffix   = "_resent"
+)
+
+func resentList(channel string) string { return channel + resentSuffix }
+
+// listsOf returns the names of all lists of some channels.
+func listsOf(channels []string) []string {
+	lists := append(slices.Clone(channels), suppressedList)
+	for _, channel := range channels {
+		lists = append(lists, resentList(channel))
+	}
+
+	return lists
+}
+
+// keptIn returns how many entries a list keeps.
+func keptIn(list string) int {
+	if strings.HasSuffix(list, resentSuffix) {
+		return 2 * failuresKept // for the failures and the suppressed emails
+	}
+
+	return failuresKept
+}
+
+// list returns the name of the list that an entry belongs to.
+func (f Failure) list() string {
+	switch f.Reason {
+	case delivery.Suppressed:
+		return suppressedList
+	case string(Sent):
+		return resentList(f.Channel)
+	default:
+		return f.Channel
+	}
+}
 
 // Failure is a message that has failed for good, at one receiver.
 type Failure struct {
@@ -58,6 +100,8 @@ type Failure struct {
 type FailurePage struct {
 	Failures []Failure `json:"failures"` // the newest first
 	Next     *string   `json:"next"`     // the before of the next page; null on the last
+
+	Partial bool `json:"-"` // a list is full, so older failures may have been dropped
 }
 
 // FailureQuery selects a page of failures.
@@ -65,6 +109,8 @@ type FailureQuery struct {
 	Channel string // default: all
 	Before  string // ValidCursor must accept it; default: the page is the newest
 	Limit   int    // at least 1
+
+	Suppressed bool // include the emails that were skipped because their address had bounced
 }
 
 // ValidCursor reports whether a string could be FailurePage.Next, or is a time in Unix ms.
@@ -91,26 +137,31 @@ func shortHash(s string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// failuresOf returns the failures that an event reports.
+// failuresOf returns the entries that an event adds to the lists.
 func failuresOf(e history.Event) (list []Failure) {
-	add := func(channel string, d inbox.Delivery) {
-		d.Channel = channel
-		if s := attempted(d); s.State == Failed {
-			list = append(list, Failure{strings.Clone(e.UserID), e.ID, channel, e.At.UnixMilli(), s.Reason, serviceWords(d), messageHash(e.ID, channel, d.Subscription)})
-		}
+	add := func(channel, receiver, reason, detail string) {
+		list = append(list, Failure{strings.Clone(e.UserID), e.ID, channel, e.At.UnixMilli(), reason, detail, messageHash(e.ID, channel, receiver)})
 	}
+
 	switch {
 	case e.What == history.Outcome && e.Why != string(inbox.DeliverySent):
-		add(e.Ref, recordOf(e).Delivery)
-	case e.What == history.Channel && e.Why == delivery.NoReceiver && e.Detail == sendpolicy.EmailOnlyNote:
-		const detail = "no email address is stored for the user, and the notification is not in the inbox"
-
-		list = append(list, Failure{strings.Clone(e.UserID), e.ID, e.Ref, e.At.UnixMilli(), e.Why, detail, messageHash(e.ID, e.Ref, "")})
-	case e.What == history.Channel && e.Why == delivery.GivenUp:
+		d := recordOf(e).Delivery
+		if s := attempted(d); s.State == Failed {
+			add(e.Ref, d.Subscription, s.Reason, serviceWords(d))
+		}
+	case e.What == history.Outcome && e.Resent:
+		add(e.Ref, resentSuffix, string(Sent), "") // one entry for all receivers
+	case e.What != history.Channel:
+	case e.Why == delivery.NoReceiver && e.Detail == sendpolicy.EmailOnlyNote:
+		add(e.Ref, "", e.Why, "no email address is stored for the user, and the notification is not in the inbox")
+	case e.Why == delivery.Suppressed:
+		add(e.Ref, "", e.Why, "not tried, because the address was blocked after an earlier email bounced")
+	case e.Why == delivery.GivenUp:
 		for channel := range strings.SplitSeq(e.Ref, "+") {
-			add(channel, inbox.Delivery{Outcome: inbox.DeliveryGivenUp})
+			add(channel, "", e.Why, "")
 		}
 	}
+
 	return list
 }
 
@@ -123,17 +174,18 @@ func serviceWords(d inbox.Delivery) string {
 	if _, quoted, ok := strings.Cut(d.Detail, ": "+status+" "); ok {
 		return status + " " + quoted
 	}
-	return strings.TrimSpace(status + " " + d.Detail)
+	return strings.TrimSpace(status + " " + strings.TrimPrefix(d.Detail, status+" "))
 }
 
-// unlisted are the failures that are not in Redis yet, by channel and oldest first.
+// unlisted are the failures that are not in Redis yet, by list and oldest first.
 type unlisted map[string][]Failure
 
 // add drops those that Redis would not keep either.
 func (u unlisted) add(failures ...Failure) {
 	for _, f := range failures {
-		list := append(u[f.Channel], f)
-		u[f.Channel] = list[max(0, len(list)-failuresKept):]
+		name := f.list()
+		list := append(u[name], f)
+		u[name] = list[max(0, len(list)-keptIn(name)):]
 	}
 }
 
@@ -183,10 +235,11 @@ func (j *Journal) list(ctx context.Context, channel string, failures []Failure) 
 		entries = append(entries, redis.Z{Member: f.cursor() + "\t" + string(text)})
 	}
 	key, missed := j.failuresKey(channel), j.missedKey(channel)
+	kept := int64(keptIn(channel))
 	_, err := redisx.Pipelined(ctx, j.rdb, func(p redisx.Pipeline) error {
 		p.ZAddGT(ctx, missed, users...)
 		redisx.Renew(ctx, p, missed, j.life())
-		p.ZRemRangeByRank(ctx, missed, 0, -2*failuresKept-1)
+		p.ZRemRangeByRank(ctx, missed, 0, -2*kept-1)
 		return nil
 	})
 	if err != nil {
@@ -195,7 +248,7 @@ func (j *Journal) list(ctx context.Context, channel string, failures []Failure) 
 	_, err = redisx.Pipelined(ctx, j.rdb, func(p redisx.Pipeline) error {
 		p.ZAdd(ctx, key, entries...)
 		redisx.Renew(ctx, p, key, j.retention())
-		p.ZRemRangeByRank(ctx, key, 0, -failuresKept-1)
+		p.ZRemRangeByRank(ctx, key, 0, -kept-1)
 		p.ZRemRangeByLex(ctx, key, "-", "("+j.oldestCursor())
 		p.ZRemRangeByScore(ctx, missed, "-inf", fmt.Sprint(time.Now().Add(-j.life()).UnixMilli()))
 		return nil
@@ -208,83 +261,89 @@ func (j *Journal) oldestCursor() string {
 	return fmt.Sprintf("%013d", time.Now().Add(-j.retention()).UnixMilli())
 }
 
-// listed returns the entries of each channel, newest first. A message that has failed again, after a crash or a
-// resend, has only its last entry.
-func (j *Journal) listed(ctx context.Context, channels []string) ([][]string, error) {
+// listing is what a list holds.
+type listing struct {
+	entries []string // newest first
+	full    bool
+}
+
+// listed reads some lists. A message that has failed again, after a crash or a resend, has only its last entry in the
+// first list that has it.
+func (j *Journal) listed(ctx context.Context, names []string) (map[string]listing, error) {
 	ctx, cancel := context.WithTimeout(ctx, j.budget)
 	defer cancel()
 
-	keys := j.failuresKeys(channels)
+	keys := j.failuresKeys(names)
 	bounds := redis.ZRangeBy{Min: "[" + j.oldestCursor(), Max: "+"}
 	replies := make([]*redis.StringSliceCmd, len(keys))
 	redisx.PipelineEach(ctx, j.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.ZRevRangeByLex(ctx, keys[i], &bounds) })
 
-	lists := make([][]string, len(keys))
+	lists := map[string]listing{}
 	seen := map[string]bool{}
 	for i, reply := range replies {
 		if err := reply.Err(); err != nil {
 			return nil, redisx.Unavailable("read the failures", err)
 		}
 
+		list := listing{full: len(reply.Val()) >= keptIn(names[i])}
 		for _, entry := range reply.Val() {
 			cursor, _, _ := strings.Cut(entry, "\t")
 			_, hashes, _ := strings.Cut(cursor, "-")
 			if !seen[hashes] {
 				seen[hashes] = true
-				lists[i] = append(lists[i], entry)
+				list.entries = append(list.entries, entry)
 			}
 		}
+		lists[names[i]] = list
 	}
 
 	return lists, nil
 }
 
-// CountFailures returns how many failures are listed, by channel. It fails with redisx.ErrUnavailable.
-func (j *Journal) CountFailures(ctx context.Context) (map[string]int, error) {
-	channels := via.Names()
-	lists, err := j.listed(ctx, channels)
-	if err != nil {
-		return nil, err
-	}
+func parseFailure(entry string) (f Failure) {
+	cursor, text, _ := strings.Cut(entry, "\t")
+	_ = json.Unmarshal([]byte(text), &f) // list has written it
+	_, f.message, _ = strings.Cut(cursor, "-"+shortHash(f.UserID))
 
-	counts := map[string]int{}
-	for i, channel := range channels {
-		counts[channel] = len(lists[i])
-	}
-
-	return counts, nil
+	return f
 }
 
 // Failures returns the newest final failures of all nodes. It fails with redisx.ErrUnavailable.
 func (j *Journal) Failures(ctx context.Context, q FailureQuery) (FailurePage, error) {
-	channels := via.Names()
+	names := via.Names()
 	if q.Channel != "" {
-		channels = []string{q.Channel}
+		names = []string{q.Channel}
+	}
+	if q.Suppressed && slices.Contains(names, recipients.Email) {
+		names = append(slices.Clone(names), suppressedList)
 	}
 
 	j.Flush()
-	lists, err := j.listed(ctx, channels)
+	lists, err := j.listed(ctx, names)
 	if err != nil {
 		return FailurePage{}, err
 	}
 
-	entries := slices.Concat(lists...)
+	page := FailurePage{Failures: []Failure{}}
+
+	var entries []string
+	for _, list := range lists {
+		entries = append(entries, list.entries...)
+		page.Partial = page.Partial || list.full
+	}
+
 	if q.Before != "" {
 		before := fmt.Sprintf("%013s", q.Before)
 		entries = slices.DeleteFunc(entries, func(entry string) bool { return entry >= before })
 	}
 	slices.SortFunc(entries, func(a, b string) int { return cmp.Compare(b, a) })
 
-	page := FailurePage{Failures: []Failure{}}
 	for _, entry := range entries[:min(q.Limit, len(entries))] {
-		cursor, text, _ := strings.Cut(entry, "\t")
-		var f Failure
-		_ = json.Unmarshal([]byte(text), &f) // list has written it
-		_, f.message, _ = strings.Cut(cursor, "-"+shortHash(f.UserID))
+		f := parseFailure(entry)
 
 		page.Failures = append(page.Failures, f)
 		if len(entries) > q.Limit {
-			page.Next = &cursor
+			page.Next = new(f.cursor())
 		}
 	}
 
@@ -299,7 +358,7 @@ func (j *Journal) unlist(ctx context.Context, userID string) (channels []string,
 		return nil, err
 	}
 
-	all, user := append(via.Names(), unknown...), shortHash(userID)
+	all, user := listsOf(append(via.Names(), unknown...)), shortHash(userID)
 	found := make([]*redis.FloatCmd, len(all))
 	redisx.PipelineEach(ctx, j.rdb, j.failuresKeys(all), func(p redisx.Pipeline, i int) { found[i] = p.ZScore(ctx, j.missedKey(all[i]), user) })
 	for i, channel := range all {

@@ -84,6 +84,7 @@ func TestWhichEventsAreFailures(t *testing.T) {
 		{of("email", inbox.DeliverySent, 250, ""), nil},
 		{of("mobile", inbox.DeliveryRefused, 400, "BadDeviceToken"), []string{"mobile rejected 400 BadDeviceToken"}},
 		{of("mobile", inbox.DeliveryExpired, 200, "DeviceNotRegistered"), []string{"mobile receiver_gone DeviceNotRegistered"}},
+		{of("webpush", inbox.DeliveryRefused, 400, "400 bad key"), []string{"webpush rejected 400 bad key"}},
 		{of("webpush", inbox.DeliveryExpired, 410, ""), []string{"webpush receiver_gone 410"}},
 		{of("webhook", inbox.DeliveryGivenUp, 503, ""), []string{"webhook given_up 503"}},
 		{history.Event{What: history.Channel, Ref: "email+mobile", Why: delivery.GivenUp}, []string{"email given_up ", "mobile given_up "}},

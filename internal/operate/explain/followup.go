@@ -9,6 +9,7 @@ import (
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
+	"herald/internal/notify/via"
 )
 
 // FollowUp is a failed message, with its notification's labels and what has happened to it since.
@@ -36,7 +37,7 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 	journals := map[string][]history.Event{}
 
 	for i, failure := range failures {
-		n, stored, err := e.Broker.Boxes().Notification(ctx, failure.UserID, failure.Notification)
+		n, stored, err := e.resendable(ctx, failure.UserID, failure.Notification)
 		if err != nil {
 			return nil, err
 		}
@@ -61,6 +62,51 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 
 	return list, nil
 }
+
+// resendable returns a stored notification, even if it is a group's event that one of another kind has replaced.
+func (e *Explainer) resendable(ctx context.Context, userID string, id notify.ID) (_ inbox.Notification, stored bool, _ error) {
+	g, err := e.Broker.Boxes().Group(ctx, userID, id)
+	n, stored := g.Resendable(id)
+
+	return n, stored, err
+}
+
+// MissedAt returns when a message last failed or was skipped, in Unix ms. It returns 0 if the message needs no resend,
+// because it is pending, or was sent or read. A message that has reached only some devices needs one only if the
+// operator has asked for it after seeing that: seenAt is the FollowUp.StateAt that they saw, or 0. It fails with
+// redisx.ErrUnavailable.
+func (e *Explainer) MissedAt(ctx context.Context, userID string, id notify.ID, channel string, seenAt int64) (at int64, _ error) {
+	journal, _, err := e.Journal.read(ctx, userID)
+	if err != nil {
+		return 0, err
+	}
+
+	n, _, err := e.resendable(ctx, userID, id) // last, because its delivery records are never behind the journal
+	if err != nil {
+		return 0, err
+	}
+
+	t := trail{Notification: n, id: id}
+	t.readJournal(journal)
+
+	receivers := t.progress(channel, channelFacts{})
+	for _, s := range receivers {
+		if s.State == Pending || t.isRead(channel) {
+			return 0, nil
+		}
+		at = max(at, s.endedAt())
+	}
+
+	wasSent := t.resends[channel].describe(channel, combine(channel, receivers)).State == Sent
+	if wasSent && (!via.Of(channel).Several || at > seenAt) {
+		return 0, nil
+	}
+
+	return at, nil
+}
+
+// isRead reports whether a resend would be skipped, because the user has read the notification.
+func (t *trail) isRead(channel string) bool { return t.Read && !notify.SentAnywayVia(t.JSON, channel) }
 
 // followUp returns the current state of a failed message. stored says whether the log still has the notification.
 func (t *trail) followUp(f Failure, stored bool) FollowUp {
@@ -103,7 +149,7 @@ func (t *trail) followUp(f Failure, stored bool) FollowUp {
 	switch {
 	case !stored:
 		return FollowUp{Failure: f, State: notificationGone, StateAt: latest.StateAt}
-	case t.Read && !notify.SentAnywayVia(t.JSON, f.Channel):
+	case t.isRead(f.Channel):
 		return FollowUp{Failure: f, State: notificationRead, StateAt: latest.StateAt}
 	case sentElsewhereAt >= latest.StateAt, sentElsewhereAt != 0 && latest.State != Pending:
 		return FollowUp{Failure: f, State: sentElsewhere, StateAt: max(sentElsewhereAt, latest.StateAt)}

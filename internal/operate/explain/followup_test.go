@@ -25,7 +25,7 @@ func TestMessageThatFailsAgainIsListedOnce(t *testing.T) {
 	expectFailures(t, j, "ana webpush", "bo webpush", "cy webpush")
 
 	counts, err := j.CountFailures(t.Context())
-	if err != nil || counts["webpush"] != 3 {
+	if err != nil || counts["webpush"].Failed != 3 {
 		t.Errorf("the counts are %v, %v", counts, err)
 	}
 }

@@ -10,7 +10,7 @@ var (
 	})
 	failuresFamily = keyschema.Declare(keyschema.Family{
 		Name: "failures1:{<channel>}", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
-		Doc: "the last 1,000 [failures](troubleshooting.md#resend-the-messages-that-failed), all with score 0: a cursor that begins with the time (ms), a tab and JSON; for the retention",
+		Doc: "the last 1,000 [failures](troubleshooting.md#resend-the-messages-that-failed), all with score 0: a cursor that begins with the time (ms), a tab and JSON; for the retention. `email_suppressed` lists skipped emails likewise, and `<channel>_resent` the last 2,000 resends that were sent",
 	})
 	missedFamily = keyschema.Declare(keyschema.Family{
 		Name: "failures1:{<channel>}:users", Type: keyschema.ZSet, Ends: keyschema.AfterTime,

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"context"
-	"slices"
 
 	"herald/internal/delivery"
 	"herald/internal/notify"
@@ -10,7 +9,7 @@ import (
 )
 
 const (
-	maxMissed = 20 // the most notifications that one request can resend
+	maxMissed = 20 // the most notifications in each list of a MissedEmail
 	// searchedMissed is how many rows of the timeline are searched. It covers a full log of the default length,
 	// including the entries that a log keeps beyond that length.
 	searchedMissed = 1600
@@ -25,14 +24,16 @@ type MissedNotification struct {
 	Workspace string    `json:"workspace,omitempty"`
 	Reason    string    `json:"reason"`   // the same values as Step.Reason
 	Declined  bool      `json:"declined"` // the user had turned off email for it
+
+	At int64 `json:"-"` // when the email failed or was skipped, in Unix ms
 }
 
 // MissedEmail lists the emails that can be resent to a user. Each list is sorted newest first.
 type MissedEmail struct {
-	Missed       []MissedNotification `json:"missed"`       // the email failed, was discarded, or had no working address
+	Missed       []MissedNotification `json:"missed"`       // the email failed, or had no working address
 	WithDeclined []MissedNotification `json:"withDeclined"` // the same as Missed, plus the emails that the user had turned off
-	// StillOff counts the missed emails that are in neither list, because the user's preferences would block them
-	// again.
+	Discarded    []MissedNotification `json:"discarded"`    // by an operator; these are in no other list
+	// StillOff counts the missed emails that are in no list, because the user's preferences would block them again.
 	StillOff int `json:"stillOff"`
 
 	Suppressed bool `json:"suppressed"`
@@ -41,15 +42,16 @@ type MissedEmail struct {
 	considered map[notify.ID]bool // keyed by Answer.resendAs
 }
 
-// MissedEmail returns the emails that a user has missed. It leaves out emails for which a resend is already pending, so
-// a caller that lists and resends twice sends no email twice. It fails with redisx.ErrUnavailable.
+// MissedEmail returns the emails that a user has missed. It leaves out emails for which a resend is already pending.
+// It fails with redisx.ErrUnavailable.
 func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail, error) {
 	f := e.ask(ctx, userID)
 	if err := e.load(ctx, f); err != nil {
 		return MissedEmail{}, err
 	}
 
-	m := MissedEmail{Missed: []MissedNotification{}, WithDeclined: []MissedNotification{}, Suppressed: f.contact.Bounce() != nil, NoAddress: f.contact.Email == ""}
+	none := []MissedNotification{}
+	m := MissedEmail{Missed: none, WithDeclined: none, Discarded: none, Suppressed: f.contact.Bounce() != nil, NoAddress: f.contact.Email == ""}
 	m.considered = map[notify.ID]bool{}
 	before := notify.MaxID
 
@@ -70,7 +72,7 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail
 			}
 
 			m.consider(f, a)
-			if len(m.Missed) == maxMissed && oldestDiscarded(m.Missed) < 0 {
+			if len(m.Missed) == maxMissed && len(m.Discarded) == maxMissed {
 				return m, nil
 			}
 		}
@@ -104,31 +106,24 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 	}
 
 	missed := MissedNotification{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
+	missed.At = s.endedAt()
+
+	if s.Reason == delivery.Discarded {
+		m.Discarded = withOlder(m.Discarded, missed)
+		return
+	}
+
 	if !declined {
 		m.Missed = withOlder(m.Missed, missed)
 	}
 	m.WithDeclined = withOlder(m.WithDeclined, missed)
 }
 
-// withOlder appends an older notification to a list, if the list has room. Emails that an operator has discarded matter
-// least. So if the list is full and missed was not discarded, the oldest discarded entry is removed to make room.
+// withOlder appends an older notification to a list, if the list has room.
 func withOlder(list []MissedNotification, missed MissedNotification) []MissedNotification {
-	if i := oldestDiscarded(list); len(list) == maxMissed && i >= 0 && missed.Reason != delivery.Discarded {
-		list = slices.Delete(list, i, i+1)
-	}
 	if len(list) == maxMissed {
 		return list
 	}
 
 	return append(list, missed)
-}
-
-func oldestDiscarded(list []MissedNotification) int {
-	for i, missed := range slices.Backward(list) {
-		if missed.Reason == delivery.Discarded {
-			return i
-		}
-	}
-
-	return -1
 }

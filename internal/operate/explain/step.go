@@ -48,6 +48,9 @@ type Step struct {
 	remedy    string         // what to do; set by elaborate
 }
 
+// endedAt returns At, or 0 if that is not known.
+func (s Step) endedAt() int64 { return *cmp.Or(s.At, new(int64)) }
+
 // Steps are those of a notification, by channel.
 type Steps map[string]Step
 
@@ -109,7 +112,7 @@ func attempted(d inbox.Delivery) Step {
 	case d.Status == 0 || strings.Contains(d.Detail, fmt.Sprintf(": %d ", d.Status)): // it quotes the response
 		response = ": " + strings.TrimSuffix(d.Detail, ".")
 	default:
-		response = responded + " (" + d.Detail + ")"
+		response = responded + " (" + strings.TrimPrefix(d.Detail, fmt.Sprint(d.Status, " ")) + ")"
 	}
 	switch d.Outcome {
 	case inbox.DeliverySent:

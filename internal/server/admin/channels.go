@@ -16,9 +16,12 @@ type channelState struct {
 	Name string `json:"name"`
 	delivery.Report
 	Waiting     *int64 `json:"waiting"`     // in Redis; null if that cannot be read
-	Listed      *int   `json:"listed"`      // entries of GET /failures; null if they cannot be read
+	Listed      *int   `json:"listed"`      // entries of GET /failures that no resend has delivered; null if they cannot be read
 	Nodes       int    `json:"nodes"`       // that have the channel
 	PausedNodes int    `json:"pausedNodes"` // a pause is per node
+
+	Suppressed    int  `json:"suppressed,omitempty"`    // like Listed, the emails that were skipped after a bounce
+	ListedAtLeast bool `json:"listedAtLeast,omitempty"` // older failures may have been dropped
 
 	Queue *queueState `json:"queue,omitempty"` // of e-mail or pushes, if a node has the channel or messages wait
 }
@@ -129,7 +132,10 @@ func (a *Admin) addListed(ctx context.Context, l *channelList) {
 	}
 
 	for i, c := range l.Channels {
-		l.Channels[i].Listed = new(counts[c.Name])
+		count := counts[c.Name]
+		l.Channels[i].Listed = new(count.Failed)
+		l.Channels[i].Suppressed = count.Suppressed
+		l.Channels[i].ListedAtLeast = count.Partial
 	}
 }
 

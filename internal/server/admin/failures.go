@@ -16,10 +16,12 @@ import (
 // button, because that device would get it again.
 func failuresPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.Failures()) }
 
-// failureList is the body of /failures.json: that of the API's GET /failures, with what the page adds.
+// failureList is the body of /failures.json: that of the API's GET /failures, with what the page adds. It also lists
+// the emails that were skipped because their address had bounced.
 type failureList struct {
 	Failures  []explain.FollowUp `json:"failures"`
 	Next      *string            `json:"next"`
+	Partial   bool               `json:"partial"`   // older failures may have been dropped
 	MayResend bool               `json:"mayResend"` // the key has the scope publish or support
 }
 
@@ -30,6 +32,8 @@ func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+
+	q.Suppressed = true
 
 	page, err := a.Explainer.Journal.Failures(r.Context(), q)
 	if err != nil {
@@ -46,5 +50,5 @@ func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
 	key, _ := a.keyOf(r)                                                            // guard has checked it
 	isFromProxy := key.Method == auth.MethodAPIKey && r.Header.Get(keyHeader) == "" // such a key does not count in a POST
 	mayResend := a.Fallback != nil && !isFromProxy && slices.ContainsFunc(resendScopes, key.Has)
-	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, MayResend: mayResend})
+	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, Partial: page.Partial, MayResend: mayResend})
 }

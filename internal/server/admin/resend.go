@@ -4,10 +4,12 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"herald/auth"
 	"herald/internal/delivery"
+	"herald/internal/fallback"
 	"herald/internal/notify"
 	"herald/internal/notify/via"
 	"herald/internal/server/api"
@@ -16,8 +18,9 @@ import (
 
 var resendScopes = []auth.Scopes{auth.ScopePublish, auth.ScopeSupport}
 
-// resend handles POST /resend?user=<id>&notification=<id>&channel=<name>. It does the same as the API's resend route,
-// and serves the dashboard's failures page.
+// resend handles POST /resend?user=<id>&notification=<id>&channel=<name>. Unlike the API's resend route, it queues the
+// message only if the user is still missing it, and responds with "queued":false otherwise. The failures page adds
+// seenAt; see explain.Explainer.MissedAt.
 func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 	key, p := a.requireKey(r, resendScopes...)
 	if p != nil {
@@ -48,26 +51,34 @@ func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	ctx := api.ResendContext(r.Context(), key, query.Get("liftSuppression") == "true")
-	found, err := a.Fallback.Resend(ctx, userID, id, channels)
-	if errors.Is(err, delivery.ErrSuppressed) {
-		http.Error(w, err.Error(), http.StatusConflict)
+	seenAt, _ := strconv.ParseInt(query.Get("seenAt"), 10, 64) // 0 is the safe default
+
+	missedAt, err := a.Explainer.MissedAt(r.Context(), userID, id, channels[0], seenAt)
+	if err != nil {
+		http.Error(w, problem(err), http.StatusServiceUnavailable)
 		return
 	}
 
+	ctx := api.ResendContext(r.Context(), key, query.Get("liftSuppression") == "true")
+	queued, err := a.Fallback.ResendMissed(ctx, userID, id, channels[0], missedAt)
 	invalid, isInvalid := errors.AsType[*notify.FieldError](err)
-	if !isInvalid && (found || err != nil) {
-		audit.Entry{Action: audit.Resend, By: key, Users: []string{userID}, Failed: err != nil}.Log(a.o.Log)
-	}
+	entry := audit.Entry{Action: audit.Resend, By: key, Users: []string{userID}, Failed: err != nil}
 
 	switch {
 	case isInvalid:
 		http.Error(w, "channel "+invalid.Problem, http.StatusBadRequest)
+	case errors.Is(err, delivery.ErrSuppressed):
+		http.Error(w, err.Error(), http.StatusConflict)
+	case errors.Is(err, fallback.ErrNothingToResend):
+		http.Error(w, err.Error(), http.StatusNotFound)
 	case err != nil:
+		entry.Log(a.o.Log)
 		http.Error(w, problem(err), http.StatusServiceUnavailable)
-	case !found:
-		http.Error(w, "the user has no notification with this id", http.StatusNotFound)
 	default:
-		a.answerJSON(w, r, map[string]bool{"ok": true})
+		if queued {
+			entry.Log(a.o.Log)
+			a.Explainer.Journal.Flush() // the page may ask another node for the message's state
+		}
+		a.answerJSON(w, r, map[string]bool{"ok": true, "queued": queued})
 	}
 }

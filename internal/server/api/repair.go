@@ -138,9 +138,12 @@ func (a repairAPI) preview(r module.Request, userID string) (_ any, err error) {
 }
 
 func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
-	var includeDeclined, liftSuppression bool
+	var includeDeclined, includeDiscarded, liftSuppression bool
+	var ids []notify.ID // what the operator has agreed to; without them, a repeated request would go on to older emails
 
-	err := readOptionalBody(r, map[string]any{"includeDeclined": &includeDeclined, "liftSuppression": &liftSuppression})
+	err := readOptionalBody(r, map[string]any{
+		"includeDeclined": &includeDeclined, "includeDiscarded": &includeDiscarded, "liftSuppression": &liftSuppression, "ids": &ids,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -157,20 +160,26 @@ func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
 	if includeDeclined {
 		list = m.WithDeclined
 	}
+	if includeDiscarded {
+		list = append(list, m.Discarded...)
+	}
+	if ids != nil {
+		list = slices.DeleteFunc(list, func(missed explain.MissedNotification) bool { return !slices.Contains(ids, missed.ID) })
+	}
 
 	ctx := delivery.WithRequester(r.Context(), delivery.Requester{Name: r.Principal().Name, KeepsSuppression: !liftSuppression})
 	resent := []explain.MissedNotification{}
 
 	for _, missed := range slices.Backward(list) {
-		found, err := a.fallback.Resend(ctx, strings.Clone(userID), missed.ID, []string{recipients.Email})
+		queued, err := a.fallback.ResendMissed(ctx, strings.Clone(userID), missed.ID, recipients.Email, missed.At)
 		if errors.Is(err, delivery.ErrSuppressed) {
 			return nil, needsConsent(err.Error())
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, fallback.ErrNothingToResend) {
 			return nil, err
 		}
 
-		if found {
+		if queued {
 			resent = slices.Insert(resent, 0, missed)
 		}
 	}
@@ -178,8 +187,8 @@ func (a repairAPI) resendMissed(r module.Request, userID string) (any, error) {
 	return map[string]any{"resent": resent}, nil
 }
 
-// readOptionalBody decodes the fields of a JSON object, each into a *bool or a **string. An empty body counts as an
-// empty object.
+// readOptionalBody decodes the fields of a JSON object, each into a *bool, a **string or a *[]notify.ID. An empty
+// body counts as an empty object.
 func readOptionalBody(r module.Request, fields map[string]any) error {
 	body, err := r.Body()
 	if err != nil || strings.TrimSpace(string(body)) == "" {
@@ -204,11 +213,15 @@ func readOptionalBody(r module.Request, fields map[string]any) error {
 		if json.Unmarshal(value, to) == nil {
 			return nil
 		}
-		if _, isFlag := to.(*bool); isFlag {
-			return &notify.FieldError{Field: name, Problem: "must be true or false"}
-		}
 
-		return &notify.FieldError{Field: name, Problem: "must be a string"}
+		switch to.(type) {
+		case *bool:
+			return &notify.FieldError{Field: name, Problem: "must be true or false"}
+		case *[]notify.ID:
+			return &notify.FieldError{Field: name, Problem: "must be an array of notification ids"}
+		default:
+			return &notify.FieldError{Field: name, Problem: "must be a string"}
+		}
 	})
 
 	if _, named := errors.AsType[*notify.FieldError](err); err != nil && !named {

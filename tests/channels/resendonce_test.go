@@ -1,0 +1,169 @@
+package channels
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+)
+
+// failure is an entry of the failures page.
+type failure struct {
+	UserID       string
+	Notification int64
+	State        string
+}
+
+// failForGood publishes to n users, and repairs the service once all messages have failed permanently.
+func (s *stage) failForGood(n int) (users []string, failures []failure) {
+	s.t.Helper()
+
+	if s.name == "webhook" { // any other status is retried for a day
+		s.service.behave(rejects(413, "too large"))
+	} else if s.provider == "expo" {
+		s.service.behave(rejects(200, `{"data":[{"status":"error","details":{"error":"MessageTooBig"}}]}`))
+	} else {
+		s.service.behave(s.refusals[0].conduct)
+	}
+
+	for i := range n {
+		users = append(users, s.publish(fmt.Sprint("user", i), 1)...)
+		s.awaitState(users[i:], "failed")
+	}
+
+	s.await("the list of failures", func() (any, bool) {
+		var page struct{ Failures []failure }
+		s.must(s.g.Admin("/failures.json")).Decode(s.t, &page)
+		failures = page.Failures
+
+		return failures, len(failures) == n
+	})
+	s.service.behave(conduct{})
+
+	return users, failures
+}
+
+// resendAsOperator sends the failures page's request. It may be called from any goroutine.
+func (s *stage) resendAsOperator(node *gatewaytest.Gateway, f failure) (queued bool) {
+	url := fmt.Sprintf("%s/resend?user=%s&notification=%d&channel=%s", node.AdminURL, f.UserID, f.Notification, s.name)
+	request := httptest.NewRequestWithContext(s.t.Context(), "POST", url, nil)
+	request.RequestURI = ""
+	request.Close = true
+	request.Header.Set("Herald-Key", gatewaytest.Key)
+
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		s.t.Error(err)
+		return false
+	}
+	defer response.Body.Close()
+
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		s.t.Errorf("%s: %s %s, %v", url, response.Status, body, err)
+	}
+
+	return strings.Contains(string(body), `"queued":true`)
+}
+
+// resendTogether lets operators on each node resend the same failures at once. It returns how many requests were told
+// that they had queued a message.
+func (s *stage) resendTogether(nodes []*gatewaytest.Gateway, failures []failure) int {
+	s.t.Helper()
+
+	var queued atomic.Int64
+	var operators sync.WaitGroup
+
+	for i := range 3 * len(nodes) {
+		operators.Go(func() {
+			for _, f := range failures {
+				if s.resendAsOperator(nodes[i%len(nodes)], f) {
+					queued.Add(1)
+				}
+			}
+		})
+	}
+	operators.Wait()
+
+	return int(queued.Load())
+}
+
+func (s *stage) awaitFailedCount(want int) {
+	s.t.Helper()
+	s.await(fmt.Sprint(want, " failed messages on the dashboard"), func() (any, bool) {
+		row := s.dashboard()
+		return row, row.Listed == want
+	})
+}
+
+func TestOperatorsResendEachFailureOnce(t *testing.T) {
+	eachChannel(t, func(t *testing.T, c channel) {
+		s := newStage(t, c)
+		users, failures := s.failForGood(3)
+		s.awaitFailedCount(3)
+
+		first := s.g
+		s.launch()
+		nodes := []*gatewaytest.Gateway{first, s.g}
+
+		expectQueued := func(when string, list []failure, want int) {
+			t.Helper()
+			if got := s.resendTogether(nodes, list); got != want {
+				t.Errorf("%s: %d requests have queued a message, want %d", when, got, want)
+			}
+		}
+
+		held := make(chan struct{})
+		release := sync.OnceFunc(func() { close(held) })
+		t.Cleanup(release)
+		s.service.behave(conduct{wait: func() { <-held }})
+
+		expectQueued("together", failures[:1], 1)
+		expectQueued("while it is under way", failures[:1], 0)
+		release()
+		s.awaitFailedCount(2)
+
+		expectQueued("with one that was sent", failures, 2)
+		s.awaitSent(users)
+		s.awaitNoResends()
+		s.awaitFailedCount(0)
+
+		// The claims expire after a minute.
+		for _, user := range users {
+			s.redis.Client().Del(t.Context(), "user:{"+user+"}:resendclaims")
+		}
+
+		expectQueued("much later", failures, 0)
+		s.awaitNoResends()
+		s.expectCopies(users, 1)
+
+		s.resend(failures[0].UserID, fmt.Sprint(failures[0].Notification))
+		s.awaitArrivals([]string{failures[0].UserID}, 2)
+	})
+}
+
+func TestOperatorResendsAgainWhatHasFailedAgain(t *testing.T) {
+	eachChannel(t, func(t *testing.T, c channel) {
+		s := newStage(t, c)
+		users, failures := s.failForGood(1)
+		nodes := []*gatewaytest.Gateway{s.g}
+
+		s.service.behave(c.refusals[0].conduct)
+		s.resendTogether(nodes, failures)
+		s.awaitDetail(users[0], "failed", "A resend was requested")
+		s.awaitNoResends()
+		s.awaitFailedCount(1)
+
+		s.service.behave(conduct{})
+		s.resendTogether(nodes, failures)
+		s.awaitSent(users)
+		s.expectCopies(users, 1)
+		s.awaitFailedCount(0)
+	}, "email", "webpush")
+}
