@@ -123,14 +123,17 @@ const client = await compile('esm', {herald: 'src/bundle.js'}, clientNames, {man
 
 // So must on-demand.js for what it shares with inbox.js.
 const besideHerald = {plugins: [shared, neighbours, shortSource]};
-const sharedWithOnDemand = ['archiveRead', 'attach', 'draw', 'extras', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate', 'revise', 'selection', 'stacked'];
+const sharedWithOnDemand = [
+  'archiveRead', 'assume', 'attach', 'draw', 'drawNow', 'drawnRows', 'drawSoon', 'extras', 'filtered', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate',
+  'readAll', 'revise', 'selection', 'stacked',
+];
 const inbox = await compile('esm', {inbox: '../inbox/inbox.js'}, [
-  'connection', 'current', 'cut', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',
+  'cleared', 'connection', 'current', 'markOpened', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',
   ...sharedWithOnDemand,
 ], {...besideHerald, mangleCache: {}});
 
 const internalToParts = [
-  'admit', 'end', 'entryFor', 'holds', 'informed', 'markEach', 'moves', 'navigated', 'notePause', 'pointed', 'pointer', 'rank', 'reaction',
+  'admit', 'cut', 'end', 'entryFor', 'holds', 'informed', 'markEach', 'moves', 'navigated', 'notePause', 'pointed', 'pointer', 'rank', 'reaction',
   'resting', 'saved', 'scrolled', 'settle', 'tooSoonForKey',
 ];
 

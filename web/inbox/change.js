@@ -70,7 +70,7 @@ export class Change {
     this.#show(target);
 
     return this.#run(async () => {
-      await this.#store([...this.ids], !target.queries.length && !target.informed);
+      await this.#store([...this.ids]);
 
       if (target.informed) {
         this.failed = !await target.informed;
@@ -128,7 +128,7 @@ export class Change {
     change.#listed = this.#listed.filter((n) => this.ids.has(n.id) && !outdated.has(n.id) && !n.expiresAt);
 
     this.#selection.assume(change.#listed, change.#mark);
-    return change.#run(() => change.#store([...change.ids], true));
+    return change.#run(() => change.#store([...change.ids]));
   }
 
   /**
@@ -191,17 +191,12 @@ export class Change {
   }
 
   /**
+   * Uses HTTP even for one id, because the client's `mark` does not tell whether the gateway has stored it.
+   *
    * @param {number[]} ids
-   * @param {boolean} [last] no request follows, so the client may send the marks, and keep them while it is offline
    */
-  async #store(ids, last) {
+  async #store(ids) {
     this.#checkUser();
-
-    const {herald} = this.#selection;
-    if (last && ids.length <= (herald.state === 'open' ? 1 : LARGEST_PAGE)) {
-      for (const id of ids) herald.mark(id, this.#mark);
-      return;
-    }
 
     const requests = [];
     for (let i = 0; i < ids.length; i += LARGEST_PAGE) {
@@ -228,14 +223,12 @@ export class Change {
   }
 
   async #readUpTo() {
-    const {herald, query, filtered, upTo} = this.#selection;
+    const {herald, query, upTo} = this.#selection;
     this.#checkUser();
 
     try {
       await post(herald, 'inbox/read', {workspace: query.workspace, kinds: query.kind, upTo}, true);
     } catch (err) {
-      if (!filtered) return herald.read(upTo); // the client sends it with the next connection
-
       this.#takeBack([...this.ids, ...this.#listed.map((n) => n.id)]);
       throw err;
     }
@@ -243,8 +236,15 @@ export class Change {
 
   /** @param {number[]} ids */
   #takeBack(ids) {
-    for (const id of ids) this.ids.delete(id);
-    this.#selection.assume(this.#listed.filter((n) => ids.includes(n.id)), opposite(this.#mark));
+    const before = opposite(this.#mark);
+
+    // A later step that reverses this one has nothing left to store, or to take back.
+    const reversing = [...running].filter((other) => other.#mark.read === before.read && other.#mark.archived === before.archived);
+    for (const change of [this, ...reversing]) {
+      for (const id of ids) change.ids.delete(id);
+    }
+
+    this.#selection.assume(this.#listed.filter((n) => ids.includes(n.id)), before);
   }
 
   /** Another user's inbox may have the same ids. */

@@ -1,5 +1,6 @@
 import {ARCHIVE, h, icon, refill, say} from './dom.js';
 import {hit, isModified} from './links.js';
+import {TEXTS} from './long-texts.js';
 import {times} from './words.js';
 
 /**
@@ -32,9 +33,6 @@ import {times} from './words.js';
  * @property {HTMLElement} [own] the renderer's node, in the page's own tree
  */
 
-const SLACK = 6; // px by which tall glyphs may exceed their line
-const TEXTS = '[part~="item-title"], [part~="item-text"]';
-
 /** @param {Item} n a copy of a broadcast may be stored long after that was sent */
 const timeOf = (n) => n.sentAt ?? n.ts;
 
@@ -47,8 +45,6 @@ export class Feed {
   #owner;
   #drawn = /** @type {Map<Row['key'], Drawn>} */ (new Map());
   #made = 0; // articles so far
-  // In the next frame: a button that appears may resize what is observed, which browsers report as an error.
-  #sizes = new ResizeObserver((changed) => requestAnimationFrame(() => this.#offerMore(changed.map(({target}) => target))));
 
   /**
    * @param {object} owner
@@ -91,7 +87,7 @@ export class Feed {
       marks.forEach((button, act) => {
         const [name, as] = acts[act];
         button.title = text(name);
-        button.onclick = () => mark(row, as);
+        button.onclick = (e) => e.detail > 1 || mark(row, as); // a double click would also hit the next row
       });
       node.setAttribute('part', ['item', !read && 'unread', part].filter(Boolean).join(' '));
       node.ariaPosInSet = String(i + 1);
@@ -164,34 +160,13 @@ export class Feed {
       drawn.content.classList.remove('whole');
     }
     refill(drawn.content, [...nodes.slice(0, after), drawn.more, ...nodes.slice(after), ...drawn.extras, drawn.time]);
-    for (const text of drawn.content.querySelectorAll(TEXTS)) this.#sizes.observe(text);
     return drawn;
   }
 
   /** @param {Drawn} drawn */
-  #release({content, figure, own}) {
-    for (const text of content.querySelectorAll(TEXTS)) this.#sizes.unobserve(text);
+  #release({figure, own}) {
     figure?.remove();
     own?.remove();
-  }
-
-  /**
-   * Shows "Show more" where text is cut off. All are measured first, so that the page is laid out once.
-   *
-   * @param {Element[]} texts
-   */
-  #offerMore(texts) {
-    const byContent = new Map(this.articles.map((drawn) => [drawn.content, drawn]));
-    const measured = texts.flatMap((text) => {
-      const drawn = byContent.get(/** @type {HTMLElement} */ (text.parentElement));
-      // In a closed panel nothing has a height, and rows must keep theirs for when it opens.
-      if (!drawn || !text.clientHeight || drawn.more.ariaExpanded === 'true') return [];
-      return {more: drawn.more, cut: [...drawn.content.querySelectorAll(TEXTS)].some((e) => e.scrollHeight > e.clientHeight + SLACK)};
-    });
-    for (const {more, cut} of measured) {
-      more.hidden = !cut;
-      say(more, cut ? this.#owner.text('more') : '');
-    }
   }
 
   /**

@@ -2,7 +2,7 @@ import {CROSS, h, icon, say} from './dom.js';
 
 /**
  * @typedef {import('./steps.js').Step} Step
- * @typedef {{step?: Step, name?: string, failed?: string}} Notice tells of a step, or has only the text `name`; `failed` names a text too
+ * @typedef {{step?: Step, saving?: boolean, name?: string, failed?: string}} Notice tells of a step, or has only the text `name`; `failed` names a text too
  */
 
 const MOST = 100; // steps that can be undone
@@ -12,12 +12,12 @@ const FAILURES = /** @type {Record<string, string>} */ ({
   'did-archive': 'archive-failed', 'did-read': 'read-failed', muted: 'action-failed', unmuted: 'action-failed',
 });
 
-/** The user's last steps, and the notice that says what the newest did and offers to undo it. */
+/** The user's last steps, and the notice that confirms the newest once it is stored, and offers to undo it. */
 export class History {
   #said = h('p', '', {role: 'status', dir: 'auto'}); // always there, because screen readers announce only changes
   #subject = h('bdi', 'undo-subject', {ariaLive: 'polite'});
   #problem = h('p', 'action-said', {role: 'alert', dir: 'auto'});
-  #undo = h('button', 'undo', {ariaKeyShortcuts: 'z', onclick: (/** @type {MouseEvent} */ e) => e.detail > 1 || this.undo()});
+  #undo = h('button', 'undo', {ariaKeyShortcuts: 'z', onclick: () => this.undo()});
   #dismiss = h('button', 'dismiss', {onclick: () => this.#hide()}, icon(CROSS));
   node = h('div', 'undo-notice', {}, h('div', '', {}, this.#said, this.#subject), this.#undo, this.#dismiss);
 
@@ -42,12 +42,14 @@ export class History {
   /** @param {Step} step */
   async add(step) {
     const before = this.#notice;
-    const notice = {step};
+    const notice = {step, saving: true};
     this.#steps = [...this.#steps.slice(1 - MOST), step];
     this.#notice = notice;
     this.#changed(true);
 
     const stored = await step.outcome;
+    notice.saving = false;
+
     if (!step.count()) {
       this.#steps = this.#steps.filter((other) => other !== step);
       if (this.#notice === notice) this.#notice = step.name === 'did-archive' && !step.key ? {name: 'did-nothing'} : before;
@@ -66,11 +68,13 @@ export class History {
     const [step] = steps.splice(at, 1);
     if (!step) return false;
 
+    // The line stays, or the panel would shrink, and the second click of a double click would close it.
+    const notice = {saving: true};
     this.#focus(); // the button disappears
-    this.#notice = {};
+    this.#notice = notice;
     this.#changed();
     this.#queued++;
-    this.#undoing = this.#undoing.then(() => this.#restore(step));
+    this.#undoing = this.#undoing.then(() => this.#restore(step, notice));
 
     return true;
   }
@@ -89,18 +93,19 @@ export class History {
    * @param {() => (Node|string)[]} exceptions the sentence that follows "Muted"
    */
   draw(text, exceptions) {
-    const {step, name, failed} = this.#notice;
+    const {step, saving, name, failed} = this.#notice;
     const count = step?.holds?.() === false ? 0 : step?.count();
     const isMute = Boolean(step?.holds) || name === 'muted' || name === 'unmuted';
 
     const said = h('p', '');
     if (name) said.append(text(name));
-    else if (step && count) said.append(isMute ? text(step.name) : text(step.name, count));
+    else if (step && count && !saving) said.append(isMute ? text(step.name) : text(step.name, count));
     if (said.textContent && (name ?? step?.name) === 'muted') said.append(...exceptions());
 
     // Screen readers also tell of a step whose text is that of the last one.
     if (said.textContent !== this.#said.textContent || this.#notice !== this.#announced) this.#said.replaceChildren(...said.childNodes);
     this.#announced = this.#notice;
+    this.#said.ariaBusy = String(Boolean(saving));
 
     say(this.#subject, (count && !isMute && !failed && step?.subject) || '');
     say(this.#problem, failed ? text(failed) : '');
@@ -113,14 +118,17 @@ export class History {
     this.#undo.part.toggle('mute-undo', isMute);
     this.#dismiss.title = text('close');
 
-    const empty = !this.#said.textContent && !failed;
+    const empty = !name && !count && !saving && !failed;
     this.#dismiss.hidden = empty;
     this.node.classList.toggle('empty', empty);
     this.node.part.toggle('mute-notice', isMute);
   }
 
-  /** @param {Step} step */
-  async #restore(step) {
+  /**
+   * @param {Step} step
+   * @param {Notice} notice shown meanwhile
+   */
+  async #restore(step, notice) {
     await step.outcome;
 
     const outcome = step.undo(this.#outdated);
@@ -128,7 +136,10 @@ export class History {
     this.#changed(true);
     this.#focus(step.key);
 
-    if (await outcome) {
+    const stored = await outcome;
+    notice.saving = false;
+
+    if (stored) {
       const name = {muted: 'unmuted', unmuted: 'muted'}[step.name] ?? 'undone';
       if (!this.#notice.step) this.#notice = {name};
     } else {

@@ -49,7 +49,7 @@ const results = () => import('./results.js');
  */
 
 /**
- * The list at the moment of a click. Its names cross bundles, so the build must not shorten them.
+ * The list at the moment of a click. Its names cross bundles, so the build must shorten them alike in both.
  *
  * @typedef {object} Selection
  * @property {import('herald-client').Herald} herald
@@ -79,7 +79,6 @@ export class List {
   #offs;
   #filter;
   #user = ''; // whose items these are
-  #cleared = false; // nothing is shown or fetched until the next connection
   #fetched = 0; // how many of the items were asked for
   #further = false; // an older page was asked for meanwhile
   #unchecked = false; // a ttl may have ended since the last check began
@@ -89,7 +88,11 @@ export class List {
   #late = /** @type {{type: string, [member: string]: any}[]} */ ([]); // changes that the page on its way may lack
   #previewing = false; // #user is only expected: no hello has confirmed it
   #early = /** @type {{unread: number, unseen?: number, last: number, seen?: boolean}|undefined} */ (undefined); // the preview's counts, until the hello
-  #stale = false; // the items are the preview's, and the next first page replaces them
+  #stale = false; // the items are the preview's or #known, and the next first page replaces them
+  #known = /** @type {Map<number, Item<Message>>} */ (new Map()); // by id: what earlier views listed, unless it has changed
+
+  /** The user's login has ended. Nothing is shown or fetched until the next connection. */
+  cleared = false;
 
   /** @type {Snapshot<Message>} */
   snapshot = nothing;
@@ -117,16 +120,20 @@ export class List {
       }),
       herald.on('open', (hello) => this.#open(hello)),
       herald.on('clear', () => this.#clear()),
-      herald.on('notification', (n) => this.#arrive(n), (n) => this.#shows(n)),
+      herald.on('notification', (n) => this.#arrive(n), (n) => this.shows(n)),
       herald.on('unread', () => this.#set({})),
       herald.on('unseen', () => this.#set({})),
       herald.on('read', ({upTo}) => this.#change({type: 'read', upTo})),
       herald.on('frame', (frame) => (frame.type === 'counts' ? this.#expire(/** @type {Bounds} */ (frame)) : this.#change(frame))),
       herald.on('rewind', () => {
         this.#set({readUpTo: 0}); // the page has the position
+        this.#known.clear();
         this.#restart();
       }),
-      herald.on('gap', (gap) => this.#restart(gap.items, gap.next || gap.after + 1)),
+      herald.on('gap', (gap) => {
+        this.#known.clear();
+        this.#restart(gap.items, gap.next || gap.after + 1);
+      }),
     ];
     if (herald.state === 'open') herald.ready().then((hello) => this.#open(hello), () => {});
     this.#preview();
@@ -147,14 +154,13 @@ export class List {
    */
   show(view, filter = this.#filter) {
     this.#filter = filter;
-    this.#set({view});
-    this.#restart();
+    this.#select({view});
   }
 
   /** Drops what has been read from the view `unread`, and keeps the other items. Retries a first page that failed. */
   refresh() {
-    const {view, items, readUpTo, more, failed, loading} = this.snapshot;
-    const kept = items.filter((n) => view !== 'unread' || !(n.read ?? n.id <= readUpTo));
+    const {view, items, more, failed, loading} = this.snapshot;
+    const kept = items.filter((n) => view !== 'unread' || !this.#isRead(n));
 
     if (!kept.length && (failed || (more && !loading))) this.#restart();
     else this.#set({items: kept});
@@ -167,45 +173,11 @@ export class List {
    */
   search(words) {
     const q = words?.trim() || undefined;
-    if (q === this.snapshot.q) return;
-    this.#set({q});
-    this.#restart();
+    if (q !== this.snapshot.q) this.#select({q});
   }
 
-  /**
-   * Marks a notification, and all older ones that the filter and the search select, as read on all devices.
-   *
-   * @param {number} id
-   */
-  async read(id) {
-    if (this.#filtered) return this.#readResults(id);
-
-    this.#change({type: 'read', upTo: id}); // at once; the gateway's answer has the new count
-    this.#herald.read(id);
-  }
-
-  /** Marks everything that the filter and the search select as read. With either, it rejects if the gateway has not done so. */
-  async readAll() {
-    const newest = this.snapshot.items[0]?.id;
-    if (this.#filtered) return this.read(this.snapshot.view === 'archived' ? /** @type {number} */ (this.#herald.lastId) : newest);
-
-    const upTo = newest ?? 0;
-    if (this.#early) return this.read(upTo); // the client has not heard of these yet
-    this.#change({type: 'read', upTo});
-    this.#herald.readAll();
-  }
-
-  /**
-   * The user has looked at the list. A look at the preview is sent once the hello has confirmed whose it is.
-   *
-   * @param {boolean} [whole] the page has shown what the filter leaves out too, as a bell's badge does
-   */
-  seen(whole) {
-    if (this.#filtered && !whole) {
-      results().then(({seeShown}) => seeShown(this.#herald, (n) => this.#shows(n))).catch(() => {}); // then they stay unseen
-      return;
-    }
-
+  /** The user has looked at the whole inbox. A look at the preview is sent once the hello has confirmed whose it is. */
+  seen() {
     if (!this.#early) return this.#herald.seen();
     this.#early.unseen = 0;
     this.#early.seen = true;
@@ -216,28 +188,33 @@ export class List {
   async hasUnread() { return (await results()).anyUnread(this.#herald, this.#query); }
 
   /**
-   * Marks one notification on all devices.
+   * Marks a notification that the user has opened as read. Nothing confirms that, so the client may keep the mark while
+   * it is offline. It keeps it until a frame agrees, and over HTTP none follows a mark that changes nothing.
    *
    * @param {number} id
-   * @param {{read?: boolean, archived?: boolean}} as
    */
-  mark(id, as) {
-    this.#change({type: 'state', id, ...as});
-    this.#herald.mark(id, as);
+  markOpened(id) {
+    if (this.snapshot.items.some((n) => n.id === id && this.#isRead(n))) return;
+
+    this.#change({type: 'state', id, read: true});
+    this.#herald.mark(id, {read: true});
   }
+
+  /** @type {import('herald-client').Shows} */
+  shows(n) { return this.snapshot.q ? this.#lists(n.id) : this.snapshot.view !== 'archived' && selects(this.#filter, n); }
 
   /** @returns {Selection} */
   selection() {
     const herald = this.#herald;
-    const {items, readUpTo, loaded, more} = this.snapshot;
-    const scope = () => JSON.stringify([this.#user, this.#cleared, this.#query]);
+    const {items, loaded, more} = this.snapshot;
+    const scope = () => JSON.stringify([this.#user, this.cleared, this.#query]);
     const selected = scope();
 
     return {
       herald,
       query: this.#query,
       filtered: this.#filtered,
-      items: items.map((n) => ({...n, read: n.read ?? n.id <= readUpTo})),
+      items: items.map((n) => ({...n, read: this.#isRead(n)})),
       complete: loaded && !more,
       upTo: Math.max(items[0]?.id ?? 0, herald.lastId ?? 0),
       assume: (marked, as) => { if (scope() === selected) this.#assume(marked, as); },
@@ -278,19 +255,6 @@ export class List {
   }
 
   /**
-   * Marks what the filter and the search select as read.
-   *
-   * @param {number} upTo
-   */
-  async #readResults(upTo) {
-    const query = this.#query;
-    const user = this.#user;
-    const {readSelected} = await results();
-
-    await readSelected(this.#herald, query, upTo, () => user === this.#user && !this.#cleared);
-  }
-
-  /**
    * Asks the gateway whether a new or changed notification matches the search, so that the rules exist only there.
    *
    * @param {number} id
@@ -307,9 +271,6 @@ export class List {
     this.#matcher.add(id);
   }
 
-  /** @type {import('herald-client').Shows} */
-  #shows(n) { return this.snapshot.q ? this.#lists(n.id) : this.snapshot.view !== 'archived' && selects(this.#filter, n); }
-
   /** @type {Selection['assume']} */
   #assume(marked, as) {
     const {items, view, more} = this.snapshot;
@@ -317,6 +278,27 @@ export class List {
     if (as.archived === (view === 'archived')) this.#add(marked.filter((n) => n.id > from && !this.#lists(n.id)));
 
     for (const {id} of marked) this.#apply({type: 'state', id, ...as});
+  }
+
+  /** @param {Item} n */
+  #isRead(n) { return n.read ?? n.id <= this.snapshot.readUpTo; }
+
+  /** @param {{view: View}|{q?: string}} change */
+  #select(change) {
+    for (const n of this.snapshot.items) this.#known.set(n.id, n);
+
+    this.#set(change);
+    this.#restart();
+  }
+
+  /** Lists what the page already has of this view, in place of a first page that cannot be fetched. */
+  #showKnown() {
+    const {view, q, loaded} = this.snapshot;
+    if (q || loaded) return; // only the gateway can search
+
+    const known = [...this.#known.values()].filter((n) => !n.archived === (view !== 'archived') && !(view === 'unread' && this.#isRead(n)));
+    this.#stale = true;
+    this.#add(known);
   }
 
   /** @param {number} [id] */
@@ -329,7 +311,7 @@ export class List {
    */
   async #preview() {
     const herald = this.#herald;
-    if (this.#user || this.#cleared || !herald.expectedUserId) return;
+    if (this.#user || this.cleared || !herald.expectedUserId) return;
 
     this.#user = herald.expectedUserId;
     this.#previewing = true;
@@ -349,7 +331,7 @@ export class List {
     if (!this.#offs.length) return;
     if (this.#user && this.#user !== hello.userId) this.#clear();
     this.#user = hello.userId;
-    this.#cleared = false;
+    this.cleared = false;
     this.#previewing = false;
     const early = this.#early;
     const previewed = early && {readUpTo: hello.read, items: this.snapshot.items.filter((n) => n.id <= hello.last)};
@@ -362,10 +344,11 @@ export class List {
   }
 
   #clear() {
-    this.#cleared = true;
+    this.cleared = true;
     this.#previewing = false;
     this.#stale = false;
     this.#early = undefined;
+    this.#known.clear();
     this.#matcher?.clear();
     this.#request = {};
     this.#late = [];
@@ -376,15 +359,14 @@ export class List {
 
   /** @param {import('herald-client').Notification<Message>} n */
   #arrive(n) {
-    if (!n.id || this.#cleared || this.snapshot.view === 'archived') return;
+    if (!n.id || this.cleared || this.snapshot.view === 'archived') return;
     if (this.snapshot.q) this.#rematch(n.id);
     else this.#admit(n);
   }
 
   /** @param {import('herald-client').Notification<Message>} n a stored one */
   #admit(n) {
-    const {view, readUpTo} = this.snapshot;
-    if (view === 'unread' && (n.read ?? /** @type {number} */ (n.id) <= readUpTo)) return;
+    if (this.snapshot.view === 'unread' && this.#isRead(/** @type {Item} */ (n))) return;
     this.#add([/** @type {Item<Message>} */ (n)]);
   }
 
@@ -423,8 +405,8 @@ export class List {
    * @param {Bounds} bounds
    */
   #hasTrimmed({last = 0, room, unread = Infinity}) {
-    const {items, readUpTo, view} = this.snapshot;
-    const counted = items.filter((n) => n.id <= last && !n.expiresAt && !(n.read ?? n.id <= readUpTo));
+    const {items, view} = this.snapshot;
+    const counted = items.filter((n) => n.id <= last && !n.expiresAt && !this.#isRead(n));
     return room === 0 && view !== 'archived' && counted.length > Math.max(unread, this.pageSize);
   }
 
@@ -456,7 +438,7 @@ export class List {
     const ids = this.snapshot.items.filter((n) => n.expiresAt).map((n) => n.id);
     if (!ids.length) return;
 
-    const sameList = () => user === this.#user && !this.#cleared && view === this.snapshot.view;
+    const sameList = () => user === this.#user && !this.cleared && view === this.snapshot.view;
     await (await results()).findExpired(this.#herald, ids, view, sameList, (id) => this.#change({type: 'recall', id}));
   }
 
@@ -466,10 +448,11 @@ export class List {
    *   marks in another workspace do not cost a request each.
    */
   async #load(before, missing = []) {
-    if (this.#cleared) return;
+    if (this.cleared) return;
     const request = this.#request = {before};
     let next = 0;
     this.#set({loading: true, failed: false});
+    if (this.snapshot.offline) this.#showKnown();
     try {
       let page;
       do { // a search may reach its bound before it finds anything
@@ -489,6 +472,7 @@ export class List {
     } catch {
       if (request !== this.#request) return;
       this.#set({loading: false, failed: true, ...(this.#stale && {loaded: false})});
+      this.#showKnown();
     }
     if (request !== this.#request) return;
     const left = [...missing.filter((id) => id < next), ...this.#late.splice(0).filter((frame) => this.#apply(frame)).map(({id}) => id)];
@@ -549,6 +533,7 @@ export class List {
     const {id, read, archived, rev, group} = members;
     const {items, view, loading, more} = this.snapshot;
     if (loading) this.#late.push(frame);
+    this.#known.delete(id);
     if (type === 'read') return this.#read(frame.upTo);
     const old = items.find((n) => n.id === id);
     const strays = group && !selects(this.#filter, members); // the recall of an event may change its group's kind

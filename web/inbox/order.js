@@ -30,7 +30,7 @@ export class RowOrder {
     this.#owner = owner;
 
     scroller.addEventListener('scroll', () => this.arrivals.count && !this.pointer.scrolled && owner.drawSoon());
-    this.reaction = new Reaction(scroller);
+    this.reaction = new Reaction(owner.node);
     this.pointer = new Pointer(owner.node, scroller, owner.drawSoon);
   }
 

@@ -25,7 +25,7 @@ export class Panel {
   #view;
   #position;
   #searchedAt = /** @type {number|undefined} */ (undefined); // the client's lastId at the last search
-  #readAllFailed = false;
+  #markFailed = false;
   #triage = /** @type {import('./triage.js').Triage|undefined} */ (undefined);
   #triageLoaded = Promise.resolve();
   #end; // observes whether the end of the list is in view
@@ -86,12 +86,12 @@ export class Panel {
     this.search?.clear();
     this.feed.clear();
     this.#triage?.clear();
-    this.#readAllFailed = false;
+    this.#markFailed = false;
   }
 
   /** Shows the current tab and workspace, from the top. */
   select() {
-    this.#readAllFailed = false;
+    this.#markFailed = false;
     this.#position.reset();
     this.#triage?.restart();
     this.#view.binding?.select();
@@ -201,17 +201,17 @@ export class Panel {
   /** The name of the text that says what is wrong; '' if nothing is. */
   get #problem() {
     const {failed, offline, connection} = this.#list?.snapshot ?? nothing;
-    if (connection.state === 'closed') return 'closed';
+    if (connection.state === 'closed') return this.#list?.cleared ? 'logged-out' : 'closed';
     if (offline) return 'offline';
     if (failed || this.settings.failed) return 'failed';
-    return this.#readAllFailed ? 'action-failed' : '';
+    return this.#markFailed ? 'action-failed' : '';
   }
 
   #drawNotice() {
     const problem = this.#problem;
     say(this.#notice, problem && this.#view.presenter.text(problem));
     this.#notice.title = this.#list?.snapshot.connection.reason ?? '';
-    this.#retry.hidden = problem === 'offline' || problem === 'action-failed';
+    this.#retry.hidden = problem !== 'closed' && problem !== 'failed';
     this.#noticeBar.hidden = this.settings.node.hasChildNodes(); // the settings have their own
   }
 
@@ -233,14 +233,14 @@ export class Panel {
   async #mark(row, as, opened) {
     const list = this.#list;
     if (!list) return;
-    if (opened) list.mark(row.n.id, as); // this one waits for nothing
+    if (opened) list.markOpened(row.n.id); // this one waits for nothing
     if (opened && !row.stacked) return;
 
     const selection = list.selection();
     if (this.triageLoading) await this.#triageLoaded;
 
     if (this.#triage) this.#triage.mark(selection, row, as, opened);
-    else list.mark(row.n.id, as);
+    else this.#store('inbox/state', {ids: [row.n.id], ...as});
   }
 
   /**
@@ -252,14 +252,27 @@ export class Panel {
     if (!list || e.detail > 1) return; // the second click of a double click hits the button that has taken the first one's place
 
     this.node.focus({preventScroll: true}); // the button disappears
-    this.#readAllFailed = false;
 
     const selection = list.selection();
+    const {query, upTo} = selection;
     if (this.triageLoading) await this.#triageLoaded;
 
     if (as === 'archived') this.#triage?.archiveRead(selection);
     else if (this.#triage) this.#triage.readAll(selection);
-    else list.read(selection.upTo).catch(() => { this.#readAllFailed = true; }).then(this.#view.later);
+    else this.#store('inbox/read', {workspace: query.workspace, kinds: query.kind, upTo});
+  }
+
+  /**
+   * Changes marks if the code for steps could not be loaded. The list then waits for the gateway's frame.
+   *
+   * @param {string} path
+   * @param {object} body
+   */
+  async #store(path, body) {
+    const response = await this.#herald?.request(path, {method: 'POST', body: JSON.stringify(body)}).catch(() => undefined);
+
+    this.#markFailed = !response?.ok;
+    this.#view.later();
   }
 
   /** The observer reports only changes, but the end may still be in view after more rows are drawn. */

@@ -7,6 +7,7 @@ import {Mutes, unknownMute} from './mutes.js';
 import {Store, unknown} from './preferences/store.js';
 import {followPushes} from './pushes.js';
 import {FilteredCount, isFiltered} from './react-count.js';
+import {markOne, readSelected, seeShown} from './react-marks.js';
 import {render, Slots} from './react-slots.js';
 import {Tally} from './tally.js';
 
@@ -94,9 +95,10 @@ export function useHerald(url = '/ws', options = {}) {
  * - `failed`: Whether the last attempt to load a page failed.
  * - `offline`: Whether the client has no connection and is trying to get one.
  * - `connection`: The state of the connection, as a `StateChange`.
- * - `mark(id, {read, archived})`: Changes one notification's read or archived state.
- * - `read(upToId)`: Marks a notification and all older ones as read.
- * - `readAll()`: Marks all notifications as read.
+ * - `mark(id, {read, archived})`: Changes one notification's read or archived state. It resolves to whether the
+ *   gateway has stored the change. If it hasn't, as when the page is offline, `items` goes back to what it was.
+ * - `read(upToId)`: Marks a notification and all older ones as read, and resolves to whether that was stored.
+ * - `readAll()`: Marks all notifications as read, and resolves to whether that was stored.
  * - `seen()`: Tells Herald that the user has seen the list, which resets `unseen`. With a filter, it stops at the
  *   oldest unseen notification that the filter leaves out.
  * - `act(id, action)`: Records that the user has chosen one of a notification's actions (buttons).
@@ -117,6 +119,8 @@ export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {})
     let list = /** @type {List<Message>|undefined} */ (undefined);
     let count = /** @type {FilteredCount|undefined} */ (undefined);
     let listed = /** @type {unknown} */ (undefined); // the list's snapshot that `latest` is made of
+
+    const see = () => void (list && seeShown(list).catch(() => {})); // after a failure, they stay unseen
 
     // React renders once before it subscribes.
     let latest = /** @type {import('./list.js').Snapshot<Message> & {unreadHere: number}} */ (noInbox);
@@ -148,11 +152,11 @@ export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {})
       search: (words) => list?.search(words),
       actions: {
         /** @param {number} id marks it, and the list's older ones, as read on all devices */
-        read: (id) => void list?.read(id),
+        read: async (id) => (list ? readSelected(list, id) : false),
         /** Marks everything as read. */
-        readAll: () => void list?.readAll(),
-        /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
-        mark: (id, as) => list?.mark(id, as),
+        readAll: async () => (list ? readSelected(list) : false),
+        /** @type {(id: number, as: {read?: boolean, archived?: boolean}) => Promise<boolean>} marks one as read, unread, archived or not, on all devices */
+        mark: async (id, as) => (list ? markOne(list, id, as) : false),
         /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
         act: async (id, action) => (list ? list.act(id, action) : Promise.reject(new Error('There is no client.'))),
         /**
@@ -162,9 +166,9 @@ export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {})
          * @param {{url?: string, navigate?: (path: string) => void}} [link] `url` defaults to the message's;
          *   `navigate` is your router, which gets plain clicks on links of this origin
          */
-        linkProps: ({id, message}, {url = message?.url, navigate} = {}) => anchorProps(url, () => list?.mark(id, {read: true}), navigate),
+        linkProps: ({id, message}, {url = message?.url, navigate} = {}) => anchorProps(url, () => list?.markOpened(id), navigate),
         /** The user looks at the list: clears `unseen`, but not for what the filter leaves out. */
-        seen: () => (list ? list.seen() : queueMicrotask(() => list?.seen())), // a child's effect runs before the subscription
+        seen: () => (list ? see() : queueMicrotask(see)), // a child's effect runs before the subscription
         /** @type {(view: import('./list.js').View) => void} lists the `inbox`, what is `unread` in it, or what is `archived` */
         show: (view) => list?.show(view),
         /** Fetches the next older page. */

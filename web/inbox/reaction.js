@@ -12,14 +12,14 @@ export class Reaction {
   #changedAt = /** @type {WeakMap<Element, number>} */ (new WeakMap());
   #focusMovedAt = -Infinity;
 
-  /** @param {HTMLElement} scroller */
-  constructor(scroller) {
+  /** @param {HTMLElement} panel */
+  constructor(panel) {
     let onButton = false;
 
-    scroller.addEventListener('click', (e) => {
-      const double = e.detail === 2 && onButton; // it would hit whatever has taken the button's place
-      onButton = Boolean(hit(e, 'button[part]'));
-      if (!double && !(e.detail && this.#hasChanged(hit(e, 'article[part~="item"]')))) return;
+    panel.addEventListener('click', (e) => {
+      const repeated = e.detail > 1 && onButton; // it would hit whatever has taken the button's place
+      onButton = repeated || Boolean(hit(e, 'button[part]'));
+      if (!repeated && !(e.detail && this.#hasChanged(hit(e, 'article[part~="item"]')))) return;
 
       e.preventDefault();
       e.stopPropagation();

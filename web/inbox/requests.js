@@ -22,7 +22,7 @@ const TIMEOUT = 10_000; // ms for a change
  * @param {boolean} [keepalive] the request outlives the page
  */
 export async function post(herald, path, body, keepalive) {
-  const init = {method: 'POST', body: JSON.stringify(body), keepalive, signal: AbortSignal.timeout(TIMEOUT)};
+  const init = {method: 'POST', body: JSON.stringify(body), keepalive, signal: AbortSignal.timeout?.(TIMEOUT)}; // React Native may lack it
 
   // The page may be gone before a new token arrives, so the last one is tried first.
   let response = await herald.request(path, /** @type {RequestInit} */ ({...init, leaving: keepalive}));

@@ -1,5 +1,5 @@
 // What only a list with a search, a filter or a ttl asks the gateway. It is loaded when it is first needed.
-import {LARGEST_PAGE, NO_WORKSPACE, pages, post} from './requests.js';
+import {LARGEST_PAGE} from './requests.js';
 
 /** @typedef {import('herald-client').Herald} Herald */
 
@@ -17,53 +17,6 @@ export async function anyUnread(herald, query) {
     if (items.length || !next) return items.length > 0;
     before = next;
   }
-}
-
-/**
- * Marks the notifications that a query selects as read, down to the oldest that is stored.
- *
- * @param {Herald} herald
- * @param {import('herald-client').Query} query
- * @param {number} upTo
- * @param {() => boolean} sameUser
- */
-export async function readSelected(herald, query, upTo, sameUser) {
-  const {workspace, kind: kinds, about, q} = query;
-  if (!q && about === undefined) {
-    if (sameUser()) await post(herald, 'inbox/read', {workspace, kinds, upTo});
-    return;
-  }
-
-  const {archived: _, ...inInbox} = query;
-  const selected = q ? query : inInbox; // a search has the results of its view, but a thing is read as a whole
-
-  for await (const {items} of pages(herald, {...selected, unread: true}, upTo)) {
-    if (!sameUser()) return;
-
-    if (items.length) await post(herald, 'inbox/state', {ids: items.map((n) => n.id), read: true});
-  }
-}
-
-/**
- * Marks as seen what a filtered list shows. The gateway has one position for the whole inbox, so that stops before
- * the oldest unseen notification that the list leaves out.
- *
- * @param {Herald} herald
- * @param {import('herald-client').Shows} shows
- */
-export async function seeShown(herald, shows) {
-  const {userId} = herald;
-
-  const {items, unseen = 0} = await herald.inbox({unread: true, limit: LARGEST_PAGE, workspace: NO_WORKSPACE});
-  if (unseen > items.length || herald.userId !== (userId ?? herald.userId)) return;
-
-  let upTo;
-  for (const n of items.slice(0, unseen).reverse()) {
-    if (!shows(n)) break;
-    upTo = n.id;
-  }
-
-  if (upTo) herald.seen(upTo);
 }
 
 /**

@@ -3,6 +3,7 @@ import {offerExits} from './exits.js';
 import {History} from './history.js';
 import {KeyList, shortcutOf} from './keys.js';
 import {linkIn} from './links.js';
+import {LongTexts} from './long-texts.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {drawMuteButtons, exceptions} from './mute-buttons.js';
 import {Mutes} from './mutes.js';
@@ -17,7 +18,7 @@ import {WorkspaceTags} from './workspace-tags.js';
  * @typedef {import('./feed.js').Drawn} Drawn
  * @typedef {import('./list.js').Selection} Selection
  *
- * @typedef {object} Owner What it needs of the panel. This crosses bundles, so the build must not shorten the names.
+ * @typedef {object} Owner What it needs of the panel. This crosses bundles, so the build must shorten the names alike in both.
  * @property {HTMLElement} host
  * @property {HTMLElement} node the panel
  * @property {(name: string, count?: number|string) => string} text
@@ -41,6 +42,7 @@ export class Triage {
   #scroller;
   #order;
   #pause;
+  #longTexts;
   #tags = new WorkspaceTags();
   #toArrivals = h('button', 'arrivals', {hidden: true, onclick: () => this.#showArrivals()});
   #unread = h('span', '', {id: 'unread', hidden: true}); // a part of the names of rows
@@ -55,6 +57,7 @@ export class Triage {
     this.#history = new History((acted) => this.#drawFor(acted ? 'user' : undefined), (key) => this.#focus(key));
     this.#keys = new KeyList(owner.drawNow);
     this.#pause = new PauseLine(owner);
+    this.#longTexts = new LongTexts(owner);
     this.node = h('div', 'status', {}, this.#pause.node, this.#keys.node, this.#history.node, this.#keys.button);
 
     this.#scroller = /** @type {HTMLElement} */ (owner.node.querySelector('[part~="scroller"]'));
@@ -139,6 +142,7 @@ export class Triage {
     this.#keys.draw(text, host.hasAttribute('stack'));
     this.#history.draw(text, () => (herald ? exceptions(this.#owner, MutableKinds.of(herald)) : []));
     this.#pause.draw(herald, hidden);
+    this.#longTexts.observe();
     if (!herald) return;
 
     const articles = drawnRows();

@@ -46,7 +46,7 @@ export class View {
     this.presenter = presenter;
     this.items = {
       text: presenter.text,
-      opener: new Opener(host, presenter.translate, (id) => this.binding?.list.mark(id, {read: true})),
+      opener: new Opener(host, presenter.translate, (id) => this.binding?.list.markOpened(id)),
       draw: (/** @type {Notification} */ n, /** @type {string} */ slot) => presenter.draw(n, slot, (action, elsewhere) => this.#act(n, action, elsewhere)),
     };
 
@@ -132,7 +132,7 @@ export class View {
     if (!host.open) return;
 
     const partial = workspace || snapshot.q || (host.inline && panel.tabs.current.kinds); // a bell's badge counts every kind
-    if (snapshot.unseen && !partial && !document.hidden && host.checkVisibility()) binding?.list.seen(true);
+    if (snapshot.unseen && !partial && !document.hidden && host.checkVisibility()) binding?.list.seen();
 
     // The search field would move the items, and a stack has other rows.
     panel.offerTriage();

@@ -28,6 +28,7 @@ export const words = /** @type {Record<string, Record<string, string>>} */ ({
     loading: 'Loading …',
     offline: 'No connection. Trying again …',
     closed: 'Disconnected',
+    'logged-out': 'You are logged out',
     failed: 'Could not be loaded',
     retry: 'Try again',
     close: 'Close',

@@ -1,4 +1,5 @@
 import {Outbox} from './outbox.js';
+import {refused} from './transports.js';
 
 const BACKOFF_MIN = 1_000; // ms; the first retry waits a random part of it
 const BACKOFF_MAX = 30_000; // ms; where the doubling stops
@@ -207,7 +208,8 @@ export class Connection {
 
   /**
    * A plain GET of /ws makes the same checks as an upgrade, and answers 426 if they pass. So it
-   * tells why there was no hello: browsers hide it.
+   * tells why there was no hello: browsers hide it. If the response is not the gateway's, a poll
+   * tells a proxy that blocks /ws from an outage.
    *
    * @param {number} blocked how sure it is then that a proxy is the cause
    */
@@ -216,15 +218,19 @@ export class Connection {
     const {env, gateway, position} = this.#o;
     const {ticket, token} = /** @type {{ticket?: string, token?: string}} */ (this.#credentials());
     env.clearTimeout(this.#timer);
-    try {
-      const answer = await gateway.ask(gateway.url('ws', {since: position(), ticket}), token, {ms: GRACE, signal});
-      if (!signal.aborted && !this.openedAt) this.ended(answer.status === 426 ? {blocked} : answer);
-    } catch {
-      const origin = env.location?.origin;
-      const foreign = !signal.aborted && origin && !gateway.base.startsWith(origin) && await gateway.reach(GRACE);
-      if (signal.aborted || this.openedAt) return;
-      this.#retry(foreign ? `${gateway.base} does not allow requests from this page. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
-    }
+
+    /** @type {(path: string, query: object) => Promise<import('./gateway.js').Answer|undefined>} */
+    const ask = (path, query) => gateway.ask(gateway.url(path, {...query, ticket}), token, {ms: GRACE, signal}).catch(() => undefined);
+
+    let answer = await ask('ws', {since: position()});
+    if (!answer?.data?.detail && !signal.aborted) answer = await ask('poll', {wait: 0}) ?? answer;
+
+    const origin = env.location?.origin;
+    const foreign = !answer && !signal.aborted && origin && !gateway.base.startsWith(origin) && await gateway.reach(GRACE);
+    if (signal.aborted || this.openedAt) return;
+
+    if (answer) this.ended([200, 426].includes(answer.status) ? {blocked} : refused(answer));
+    else this.#retry(foreign ? `${gateway.base} does not allow requests from this page. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
   }
 
   /** @param {import('./transports.js').End} [end] */

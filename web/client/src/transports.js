@@ -54,11 +54,17 @@ function receive(text, heard, ended) {
 }
 
 /**
+ * Tells a proxy that blocks a path from a gateway that rejects the request.
+ *
  * @param {import('./gateway.js').Answer} answer
  * @returns {End}
  */
-const refused = ({status, reason, retryAfter}) =>
-  ({status, reason, retryAfter, blocked: [404, 405, 501].includes(status) ? 2 : 0}); // a proxy knows no such path
+export function refused({status, data, reason, retryAfter}) {
+  const forbiddenByProxy = status === 403 && !data?.detail; // the gateway explains its own 403
+  if (forbiddenByProxy || [404, 405, 501].includes(status)) return {reason, blocked: 2};
+
+  return {status, reason, retryAfter};
+}
 
 /** @type {Transport} */
 export function webSocket({WebSocket, gateway, since, token, ticket, signal, heard, ended}) {

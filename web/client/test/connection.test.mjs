@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import {Herald} from '../src/herald.js';
 import {Herald as Core} from '../src/core.js';
 import {
-  FakeWebSocket, START, URL_, advance, connected, controlPage, current, happen, json, jwt, paths, problem, settle, show, start, streaming, world,
+  FakeWebSocket, START, URL_, advance, connected, controlPage, current, happen, json, jwt, paths, problem, settle, show, start, streaming, unreachable,
+  world,
 } from './page.mjs';
 
 controlPage();
@@ -559,6 +560,38 @@ test('a connection that is cut within 3 s, twice, is replaced by the next transp
   current().drop(1005);
   await advance(1_000);
   assert.deepEqual(paths(), ['events']);
+});
+
+const page = (status) => () => new Response('<html>', {status});
+
+for (const [name, answer] of Object.entries({403: page(403), 404: page(404), 502: page(502), 'a page': page(200), 'a closed connection': unreachable})) {
+  test(`where a proxy responds to /ws with ${name}, events arrive by fetch`, async () => {
+    const stream = streaming();
+    Object.assign(world.answers, {ws: answer, poll: json({frames: []}), events: stream.answer});
+    const run = await start();
+
+    for (let i = 0; i < 2; i++) {
+      current().drop();
+      await settle();
+      await advance(0);
+    }
+
+    await stream.frame({type: 'hello', userId: '42', last: 100, read: 0, unread: 0, ping: 25});
+    assert.equal(run.client.state, 'open');
+  });
+}
+
+test("a proxy's error page for every path does not change the transport", async () => {
+  world.answers.default = page(502);
+  const run = await start();
+
+  for (let i = 0; i < 4; i++) {
+    current().drop();
+    await settle();
+    await advance(run.state().retryInMs);
+  }
+
+  assert.equal(world.sockets.length, 5);
 });
 
 test('an outage does not change the transport', async () => {

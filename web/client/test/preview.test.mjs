@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {FirstCount} from '../../inbox/first-count.js';
 import {List} from '../../inbox/list.js';
+import {readSelected} from '../../inbox/react-marks.js';
 import {Herald} from '../src/herald.js';
 import {controlPage, current, FakeWebSocket, json, jwt, paths, settle, URL_, world} from './page.mjs';
 
@@ -83,10 +84,9 @@ test('a logout removes the preview', async () => {
 test('"mark all read" in a preview covers what it shows', async () => {
   const {list, respond} = await visit();
   await respond([102, 101]);
-  await list.readAll();
-  current().hello({last: 103});
+  await readSelected(list);
 
-  assert.deepEqual(current().sent.filter(({type}) => type === 'read'), [{type: 'read', upTo: 102}]);
+  assert.equal(world.requests.at(-1).body, '{"upTo":102}');
 });
 
 test('reconnect() removes the preview', async () => {

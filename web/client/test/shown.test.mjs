@@ -2,6 +2,7 @@
 import {test} from 'node:test';
 import assert from 'node:assert/strict';
 import {List} from '../../inbox/list.js';
+import {readSelected, seeShown} from '../../inbox/react-marks.js';
 import '../../inbox/results.js';
 import {Tally} from '../../inbox/tally.js';
 import {Herald} from '../src/herald.js';
@@ -214,7 +215,7 @@ test('a look at a filtered list stops before the oldest unseen notification that
 
   for (const unseen of [5, 4, 1]) {
     world.answers.inbox = json({items, unseen, next: null});
-    list.seen();
+    seeShown(list);
     for (let i = 0; i < 10; i++) await settle();
   }
 
@@ -223,7 +224,7 @@ test('a look at a filtered list stops before the oldest unseen notification that
 
 test('a filtered list reads up to an id only within its filter', async () => {
   const {list} = await page(ACME);
-  await list.read(99);
+  await readSelected(list, 99);
 
   const {url, body} = world.requests.at(-1);
   assert.deepEqual([url.pathname, JSON.parse(body), sent('read')], ['/inbox/read', {...ACME, upTo: 99}, []]);

@@ -57,8 +57,6 @@ export class SlowGateway extends Emitter {
     this.#down.push(() => this.emit('frame', {type: 'state', id, read, archived}));
   }
 
-  mark(id, mark) { this.#write([id], mark); } // a socket keeps its order
-
   request(path, {body}) {
     return this.#ask(() => {
       if (path === 'inbox/state') {

@@ -48,6 +48,7 @@ export default {
   loading: 'Wird geladen …',
   offline: 'Keine Verbindung. Neuer Versuch …',
   closed: 'Verbindung getrennt',
+  'logged-out': 'Abgemeldet',
   failed: 'Konnte nicht geladen werden',
   retry: 'Noch einmal',
   close: 'Schließen',

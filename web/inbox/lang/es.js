@@ -51,6 +51,7 @@ export default {
   loading: 'Cargando…',
   offline: 'Sin conexión. Reintentando…',
   closed: 'Desconectado',
+  'logged-out': 'Sesión cerrada',
   failed: 'No se pudo cargar',
   retry: 'Reintentar',
   close: 'Cerrar',

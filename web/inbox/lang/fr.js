@@ -52,6 +52,7 @@ export default {
   loading: 'Chargement…',
   offline: 'Pas de connexion. Nouvelle tentative…',
   closed: 'Déconnecté',
+  'logged-out': 'Session terminée',
   failed: 'Chargement impossible',
   retry: 'Réessayer',
   close: 'Fermer',

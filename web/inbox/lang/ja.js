@@ -47,6 +47,7 @@ export default {
   loading: '読み込み中…',
   offline: '接続がありません。再試行しています…',
   closed: '切断されました',
+  'logged-out': 'ログアウトしました',
   failed: '読み込めませんでした',
   retry: '再試行',
   close: '閉じる',

@@ -52,6 +52,7 @@ export default {
   loading: 'Carregando…',
   offline: 'Sem conexão. Tentando novamente…',
   closed: 'Desconectado',
+  'logged-out': 'Sessão encerrada',
   failed: 'Não foi possível carregar',
   retry: 'Tentar novamente',
   close: 'Fechar',

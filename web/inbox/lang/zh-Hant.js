@@ -47,6 +47,7 @@ export default {
   loading: '載入中…',
   offline: '沒有連線，正在重試…',
   closed: '連線已中斷',
+  'logged-out': '已登出',
   failed: '無法載入',
   retry: '重試',
   close: '關閉',

@@ -47,6 +47,7 @@ export default {
   loading: '正在加载…',
   offline: '无连接，正在重试…',
   closed: '连接已断开',
+  'logged-out': '已退出登录',
   failed: '无法加载',
   retry: '重试',
   close: '关闭',

@@ -41,6 +41,13 @@ export type End = {
     blocked?: number;
 };
 export type Transport = (attempt: Attempt) => ((frame: object) => void) | void;
+/**
+ * Tells a proxy that blocks a path from a gateway that rejects the request.
+ *
+ * @param {import('./gateway.js').Answer} answer
+ * @returns {End}
+ */
+export declare function refused({ status, data, reason, retryAfter }: import('./gateway.js').Answer): End;
 /** @type {Transport} */
 export declare function webSocket({ WebSocket, gateway, since, token, ticket, signal, heard, ended }: Attempt): void | ((frame: object) => void);
 /**

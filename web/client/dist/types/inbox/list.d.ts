@@ -113,7 +113,7 @@ export type Selection = {
  * @property {import('herald-client').StateChange} connection
  */
 /**
- * The list at the moment of a click. Its names cross bundles, so the build must not shorten them.
+ * The list at the moment of a click. Its names cross bundles, so the build must shorten them alike in both.
  *
  * @typedef {object} Selection
  * @property {import('herald-client').Herald} herald
@@ -134,6 +134,8 @@ export declare const nothing: Snapshot;
  */
 export declare class List<Message = any> {
     #private;
+    /** The user's login has ended. Nothing is shown or fetched until the next connection. */
+    cleared: boolean;
     /** @type {Snapshot<Message>} */
     snapshot: Snapshot<Message>;
     /** How many notifications are fetched at once. */
@@ -162,32 +164,17 @@ export declare class List<Message = any> {
      * @param {string} [words] none: ends the search
      */
     search(words?: string): void;
-    /**
-     * Marks a notification, and all older ones that the filter and the search select, as read on all devices.
-     *
-     * @param {number} id
-     */
-    read(id: number): Promise<void>;
-    /** Marks everything that the filter and the search select as read. With either, it rejects if the gateway has not done so. */
-    readAll(): Promise<void>;
-    /**
-     * The user has looked at the list. A look at the preview is sent once the hello has confirmed whose it is.
-     *
-     * @param {boolean} [whole] the page has shown what the filter leaves out too, as a bell's badge does
-     */
-    seen(whole?: boolean): void;
+    /** The user has looked at the whole inbox. A look at the preview is sent once the hello has confirmed whose it is. */
+    seen(): void;
     /** Whether any notification that the filter and the search select is unread, listed or not. */
     hasUnread(): Promise<boolean>;
     /**
-     * Marks one notification on all devices.
+     * Marks a notification that the user has opened as read. Nothing confirms that, so the client may keep the mark while
+     * it is offline. It keeps it until a frame agrees, and over HTTP none follows a mark that changes nothing.
      *
      * @param {number} id
-     * @param {{read?: boolean, archived?: boolean}} as
      */
-    mark(id: number, as: {
-        read?: boolean;
-        archived?: boolean;
-    }): void;
+    markOpened(id: number): void;
     /** @returns {Selection} */
     selection(): Selection;
     /**
