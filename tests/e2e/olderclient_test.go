@@ -86,7 +86,6 @@ func TestIntegrationInboxWithAnOlderClient(t *testing.T) {
 		p.await("the settings", inPanel(ticks(defaultTicks))+` && `+inPanel(part("scope"))+`.length === 2`)
 		p.await("the list of mutes", inPanel(part("mutes"))+`.length === 1`)
 
-		p.run(inPanel(part("scope")) + `[0].click()`) // the panel opens on the workspace
 		p.run(inPanel(box("comment.mention", "email")) + `.click()`)
 		awaitStored(t, p.g, "channels", `{"comment.mention":{"email":false}}`)
 		p.g.Backend("PATCH", "/users/alice/preferences", `{"channels":null}`)

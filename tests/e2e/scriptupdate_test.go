@@ -92,7 +92,7 @@ func (s *updatedSite) update() {
 
 func (p *tab) awaitPreloaded(names ...string) {
 	p.t.Helper()
-	for _, name := range append(names, "on-demand", "push", "tally", "preferences") {
+	for _, name := range append(names, "on-demand", "controls", "push", "tally", "preferences") {
 		p.await(name+".js", fmt.Sprintf(`performance.getEntriesByType("resource").some((e) => e.initiatorType !== "fetch" && e.name.includes("/%s.js?"))`, name))
 	}
 }

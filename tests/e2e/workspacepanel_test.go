@@ -49,8 +49,8 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	p.await("no email for likes, and no workspace", ticks(allOn)+` && `+scope+`.length === 0`)
 	p.run(thePanel + `.workspace = "org_1"`)
 	p.await("the name as text", scope+`[1]?.textContent === "In Acme <b>$&"`)
-	p.await("the workspace first", scope+`[1].firstChild.checked`)
-	press(scope+`[1].firstChild`, kb.ArrowLeft)
+	p.await("the general preferences first", scope+`[0].firstChild.checked && `+panelPart("scope-hint")+`.length === 0`)
+	p.look("workspace-everywhere")
 	p.await("the heading", panelPart("scope-title")+`[0]?.textContent === "Your defaults for all workspaces"`)
 	press(panelPart("exceptions")+`[0]`, " ")
 	p.await("two schedules", schedule+`.map((e) => e.name).join() === "*,comment.*"`)
@@ -62,6 +62,7 @@ func TestPanelInTwoWorkspaces(t *testing.T) {
 	awaitStored(t, s.g, "digestAt", `"10:00"`)
 
 	press(scope+`[0].firstChild`, kb.ArrowRight)
+	p.await("what the workspace does not cover", panelPart("scope-hint")+`[0]?.textContent === "Notifications without a workspace follow “Everywhere”."`)
 	p.await("no marks", origin+` === "" && `+schedule+`[1].selectedOptions[0].text === "Daily summary"`)
 	press(schedule+`[1]`, kb.ArrowDown)
 	press(box("comment.*", "webpush"), " ")

@@ -18,7 +18,7 @@ const shortName = (name) => (declared.includes(name) ? `--_${declared.indexOf(na
 /** The inbox imports the client by the package's name. In dist/ and at the gateway they are neighbours. */
 const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   onResolve({filter: /^herald-client/}, ({path}) => ({path: path === 'herald-client' ? './herald.js' : `./${basename(path)}.js`, external: true}));
-  onResolve({filter: /^\.\/(results|words-file|live)\.js$/}, ({path}) => ({path, external: true}));
+  onResolve({filter: /^\.\/(controls|results|words-file|live)\.js$/}, ({path}) => ({path, external: true}));
   onResolve({filter: /\/preferences\/texts\//}, ({path, kind}) => (kind === 'dynamic-import' ? {path: `./preferences-${basename(path)}`, external: true} : null));
   onLoad({filter: /\.css$/}, async ({path}) => ({
     // esbuild keeps the spaces in custom properties. No string or selector in these files needs one that this removes.
@@ -28,13 +28,18 @@ const neighbours = {name: 'neighbours', setup({onResolve, onLoad}) {
   }));
 }};
 
-/** Replaces each file that src/bundle.js shares with its exports from herald.js. */
-const shared = {name: 'shared', setup({onLoad}) {
-  const lines = readFileSync(join(here, 'src/bundle.js'), 'utf8').matchAll(/^export (\{.*\}) from '(.*)';$/gm);
-  const names = new Map([...lines].map(([, list, file]) => [join(here, 'src', file), list.replace(/(\w+) as (\$\w?)/g, '$2 as $1')]));
+/**
+ * Replaces each file that a bundle shares with that bundle's exports.
+ *
+ * @param {string} entry the bundle's source
+ * @param {string} specifier by which the other bundles import it
+ */
+const sharedBy = (entry, specifier) => ({name: `shared by ${entry}`, setup({onLoad}) {
+  const lines = readFileSync(join(here, entry), 'utf8').matchAll(/^export (\{.*\}) from '(.*)';$/gm);
+  const names = new Map([...lines].map(([, list, file]) => [join(here, dirname(entry), file), list.replace(/(\w+) as (\$\w?)/g, '$2 as $1')]));
 
-  onLoad({filter: /\.js$/}, ({path}) => (names.has(path) ? {contents: `export ${names.get(path)} from 'herald-client';`} : null));
-}};
+  onLoad({filter: /\.(js|css)$/}, ({path}) => (names.has(path) ? {contents: `export ${names.get(path)} from '${specifier}';`} : null));
+}});
 
 /** States and events of the client's state machines that never leave their tab. They are both property names and strings. */
 const privateStates = [
@@ -61,6 +66,15 @@ const panelTexts = Object.fromEntries(readdirSync(join(here, '../inbox/preferenc
   .map((name) => [`preferences-${basename(name, '.js')}`, `../inbox/preferences/texts/${name}`]));
 
 const inboxTexts = Object.fromEntries(readdirSync(join(here, '../inbox/lang')).map((name) => [`inbox-${basename(name, '.js')}`, `../inbox/lang/${name}`]));
+
+/** Removes from the panel's translations the texts that are the same in the inbox's, which the panel loads too. */
+const textsOnce = {name: 'texts once', setup({onLoad}) {
+  onLoad({filter: /preferences.texts/}, ({path}) => {
+    const inInbox = readFileSync(join(here, '../inbox/lang', basename(path)), 'utf8').split('\n');
+
+    return {contents: readFileSync(path, 'utf8').replace(/^ {2}.*,$/gm, (line) => (inInbox.includes(line) ? '' : line))};
+  });
+}};
 
 /** Members that the client's or the inbox's classes share with each other. No page, message or other bundle uses them, so they get short names. */
 const internal = [
@@ -122,7 +136,7 @@ const clientNames = [...internalToClient, ...privateStates];
 const client = await compile('esm', {herald: 'src/bundle.js'}, clientNames, {mangleCache: {}});
 
 // So must on-demand.js for what it shares with inbox.js.
-const besideHerald = {plugins: [shared, neighbours, shortSource]};
+const besideHerald = {plugins: [sharedBy('src/bundle.js', 'herald-client'), neighbours, shortSource]};
 const sharedWithOnDemand = [
   'archiveRead', 'assume', 'attach', 'draw', 'drawNow', 'drawnRows', 'drawSoon', 'extras', 'filtered', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate',
   'readAll', 'revise', 'selection', 'stacked',
@@ -137,19 +151,29 @@ const internalToParts = [
   'resting', 'saved', 'scrolled', 'settle', 'tooSoonForKey',
 ];
 
+const internalToPreferences = [
+  'area', 'box', 'button', 'cell', 'cells', 'choose', 'chosen', 'draw', 'ends', 'endSchedule', 'flushed', 'follow', 'header', 'hint', 'identity', 'locks',
+  'mixed', 'node', 'offered', 'onlyBy', 'own', 'patch', 'problem', 'resettable', 'resubscribe', 'sentence', 'setChannel', 'setOptions', 'setSchedule', 'store',
+];
+
+// And both on-demand.js and preferences.js for what they take from controls.js.
+const controls = await compile('esm', {controls: '../inbox/controls.js'}, ['draw', 'node'], {mangleCache: inbox.mangleCache});
+const besideControls = {plugins: [sharedBy('../inbox/controls.js', './controls.js'), ...besideHerald.plugins], mangleCache: controls.mangleCache};
+
 const outputFiles = [
   ...await shrink('esm', client),
   ...await bundle('esm', {live: 'src/live.js'}, clientNames, {mangleCache: client.mangleCache}),
   ...await shrink('esm', inbox),
-  ...await bundle('esm', {'on-demand': '../inbox/on-demand.js'}, [...internalToParts, ...sharedWithOnDemand], {mangleCache: inbox.mangleCache}),
+  ...await shrink('esm', controls),
+  ...await bundle('esm', {'on-demand': '../inbox/on-demand.js'}, [...internalToParts, ...sharedWithOnDemand], besideControls),
   ...await bundle('esm', {react: '../inbox/react.js'}, internalToParts),
   ...await bundle('esm', {push: 'src/push.js'}, ['gateway', 'script'], besideHerald),
-  ...await bundle('esm', {preferences: '../inbox/preferences.js'}, ['chooseWorkspace', 'endSchedule', 'flushed', 'identity', 'onlyBy', 'setOptions'], besideHerald),
+  ...await bundle('esm', {preferences: '../inbox/preferences.js'}, internalToPreferences, besideControls),
   ...await bundle('esm', {
     tally: '../inbox/tally.js', preload: '../inbox/preload.js', results: '../inbox/results.js', 'words-file': '../inbox/words-file.js',
   }),
   // These import nothing, and bundling would make their export longer.
-  ...await bundle('esm', {...panelTexts, ...inboxTexts}, [], {bundle: false, format: undefined, external: []}),
+  ...await bundle('esm', {...panelTexts, ...inboxTexts}, [], {bundle: false, format: undefined, external: [], plugins: [textsOnce]}),
   ...await bundle('iife', {'herald-sw': 'src/worker.js'}),
 ];
 rmSync(out, {recursive: true, force: true});

@@ -8,6 +8,9 @@ import {selects} from './filter.js';
 
 const PAUSE = 1_000; // ms between toasts, announcements and sounds in a burst
 
+/** The page's open inboxes, which toasts must not cover. */
+export const openViews = /** @type {Set<import('./view.js').View>} */ (new Set());
+
 /** Tells the user what has arrived: by a toast, a sound, and a sentence for screen readers. */
 export class Announcer {
   node = h('p', 'said', {role: 'status'});
@@ -68,7 +71,7 @@ export class Announcer {
     if (noToasts()) return;
 
     if (!this.toasts) {
-      this.toasts = new loaded.Toasts(view.items);
+      this.toasts = new loaded.Toasts(view, openViews);
       this.node.after(this.toasts.node);
     }
     this.toasts.show(arrived);

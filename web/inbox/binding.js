@@ -17,6 +17,7 @@ export class Binding {
 
   #view;
   #offs;
+  #clock = /** @type {any} */ (0);
   #viewed = ''; // the element's `viewing` and workspace when the client was last told, as JSON
   #endView = /** @type {(() => void)|undefined} */ (undefined);
   #firstCount;
@@ -40,19 +41,18 @@ export class Binding {
     followPushes(herald);
     herald.addEventListener('notificationclick', opener.offerPush);
     addEventListener('hashchange', later); // a link to the settings may open in this page
-    const clock = setInterval(later, MINUTE);
 
     const notePause = (/** @type {{pausedUntil?: string}} */ {pausedUntil}) => {
       this.pausedUntil = pausedUntil;
-      later();
+      this.#tick();
     };
+    notePause({});
     if (herald.state === 'open') herald.ready().then(notePause, () => {}); // if it has closed meanwhile, a new hello follows
 
     this.#offs = [
       herald.on('open', notePause),
       herald.on('preferences', notePause),
       herald.on('clear', () => notePause({})),
-      () => clearInterval(clock),
       this.#firstCount.close,
       () => this.#endView?.(),
       () => removeEventListener('hashchange', later),
@@ -69,6 +69,15 @@ export class Binding {
   get outdated() { return this.#listed !== JSON.stringify(this.#view.scope); }
 
   get #closed() { return this.#view.binding !== this; }
+
+  /** Draws now, and again in a minute or when the pause ends. */
+  #tick() {
+    const left = Date.parse(this.pausedUntil ?? '') - Date.now();
+
+    clearTimeout(this.#clock);
+    this.#clock = setTimeout(() => this.#closed || this.#tick(), left > 0 && left < MINUTE ? left : MINUTE);
+    this.#view.later();
+  }
 
   /** Tells the list what to show. */
   select() {

@@ -1,3 +1,5 @@
+// The built on-demand.js and preferences.js can import only those names of this file that controls.js lists.
+
 /**
  * An element with properties and children. No text is ever parsed as HTML, so the component also
  * works where Trusted Types are required.
@@ -57,5 +59,4 @@ export function icon(d) {
 
 export const BELL = 'M6 10a6 6 0 0 1 12 0c0 5 2 6.5 2 6.5H4S6 15 6 10M10 20a2.2 2.2 0 0 0 4 0';
 export const CROSS = 'M7 7l10 10M17 7L7 17';
-export const CHECK = 'M6 12.5l4 4 8-9';
 export const ARCHIVE = 'M5 6h14v3H5zM6 9v9h12V9M10 13h4';

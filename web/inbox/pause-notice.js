@@ -1,7 +1,7 @@
 import {h, icon, say} from './dom.js';
 
 const BARS = 'M9 7v10M15 7v10';
-const MINUTE = 60_000; // ms between checks of whether a paused day is over
+const MINUTE = 60_000; // ms
 
 /**
  * Whether today is one of the weekdays on which the user pauses notifications.
@@ -33,7 +33,7 @@ export class PauseNotice {
 
   /**
    * @param {() => void} resume
-   * @param {() => void} ended is called when the pause's time is over
+   * @param {() => void} ended is called when the pause may be over
    */
   constructor(resume, ended) {
     this.#button.onclick = resume;
@@ -54,9 +54,12 @@ export class PauseNotice {
     clearTimeout(this.#timer);
     this.node.hidden = left <= 0 && !pausedToday;
     this.#button.hidden = left <= 0;
+
+    // A day ends on a full minute in every time zone. A longer timer would also stand still while the computer sleeps.
+    if (!this.node.hidden) this.#timer = setTimeout(this.#ended, Math.min(left > 0 ? left : MINUTE, MINUTE - Date.now() % MINUTE));
+
     if (left <= 0) {
       say(this.#sentence, pausedToday ? text('paused-today') : '');
-      if (pausedToday) this.#timer = setTimeout(this.#ended, MINUTE);
       return;
     }
 
@@ -64,7 +67,5 @@ export class PauseNotice {
       .replace(/ /g, '\u00a0'); // it stays on one line
     say(this.#sentence, `${text('paused', date).replace('{date}', date)}\n${problem}`.trim());
     say(this.#button, text('resume'));
-
-    this.#timer = setTimeout(this.#ended, Math.min(left, 2 ** 30)); // a longer delay would overflow
   }
 }

@@ -1,6 +1,6 @@
 const GAP = 8; // px between the bell, the panel and the window's edges
 const ROOM = 360; // px; with less below the bell, the panel may open above it
-const PHONE = '(max-width: 480px)';
+const PHONE = '(max-width: 480px), (max-height: 480px)';
 
 /**
  * Keeps an open panel at its bell, or on a phone shows it as a modal sheet.

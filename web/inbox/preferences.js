@@ -1,6 +1,7 @@
 import {Push} from 'herald-client/push';
 import {closest} from './closest.js';
 import {h, say} from './dom.js';
+import {guardDoubleClicks} from './double-click.js';
 import {languageOf, watchLanguage} from './language.js';
 import noticeCSS from './pause-notice.css';
 import {Banners} from './preferences/banners.js';
@@ -22,16 +23,17 @@ import {PushSwitch, works} from './push-switch.js';
 import theme from './theme.css';
 import {loadOwnWords} from './own-words.js';
 
-// Each import is spelled out, so that an app's bundler finds the files.
+// Each import is spelled out, so that an app's bundler finds the files. The build leaves out of the panel's file the
+// texts that the inbox's file has too.
 const translations = new Map(Object.entries({
-  ar: () => import('./preferences/texts/ar.js'),
-  de: () => import('./preferences/texts/de.js'),
-  es: () => import('./preferences/texts/es.js'),
-  fr: () => import('./preferences/texts/fr.js'),
-  ja: () => import('./preferences/texts/ja.js'),
-  pt: () => import('./preferences/texts/pt.js'),
-  zh: () => import('./preferences/texts/zh.js'),
-  'zh-Hant': () => import('./preferences/texts/zh-Hant.js'),
+  ar: () => [import('herald-client/inbox-ar'), import('./preferences/texts/ar.js')],
+  de: () => [import('herald-client/inbox-de'), import('./preferences/texts/de.js')],
+  es: () => [import('herald-client/inbox-es'), import('./preferences/texts/es.js')],
+  fr: () => [import('herald-client/inbox-fr'), import('./preferences/texts/fr.js')],
+  ja: () => [import('herald-client/inbox-ja'), import('./preferences/texts/ja.js')],
+  pt: () => [import('herald-client/inbox-pt'), import('./preferences/texts/pt.js')],
+  zh: () => [import('herald-client/inbox-zh'), import('./preferences/texts/zh.js')],
+  'zh-Hant': () => [import('herald-client/inbox-zh-Hant'), import('./preferences/texts/zh-Hant.js')],
 }));
 
 // A server that renders React imports this file too.
@@ -48,8 +50,8 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  *   the panel shows all available channels, including the custom channels that can reach the user.
  * @attr push The path of the service worker for Web Push. The default is `/herald-sw.js`. Set it to `off` to hide the
  *   Web Push switch.
- * @attr workspace Opens the panel on the user's preferences for this workspace. The user can switch to their general
- *   preferences.
+ * @attr workspace Lets the user switch from their general preferences, on which the panel opens, to their preferences
+ *   for this workspace.
  * @attr workspace-name The name to show for that workspace if the gateway doesn't supply a registered name.
  * @attr lang The language of the panel. The default is the page's language.
  * @attr words The URLs of words files, separated by spaces, as in `/words.pl.json /words.cs.json`. The panel loads the
@@ -83,6 +85,7 @@ const Base = /** @type {typeof HTMLElement} */ (globalThis.HTMLElement ?? class 
  * @csspart pause-date The field for the date on which the pause ends.
  * @csspart pause-days,pause-day The group of weekdays, and each day.
  * @csspart scopes,scope The choice between "Everywhere" and the current workspace, and each of the two options.
+ * @csspart scope-hint In a workspace, the note that notifications without a workspace follow "Everywhere".
  * @csspart scope-title A heading that says that the preferences below it apply to all workspaces.
  * @csspart email-off,email-off-text A banner that explains why the user isn't getting email, and its text.
  * @csspart turn-on The "Turn on" button in that banner.
@@ -171,14 +174,15 @@ export class HeraldPreferences extends Base {
   #notice = h('div', 'notice', {}, this.#problem, this.#retry);
   #said = h('p', 'said', {role: 'status'});
   #panel = h('div', 'panel', {role: 'group', tabIndex: -1},
-    h('slot', '', {name: 'title'}, this.#title), this.#notice, this.#pause.node, this.#scope.node, this.#banners.node, this.#defaults,
-    this.#table.node, this.#schedules.node, this.#notes.node, this.#shared, this.#zone.node, this.#quiet.node, this.#end,
+    h('slot', '', {name: 'title'}, this.#title), this.#notice, this.#pause.node, this.#scope.node, this.#scope.hint, this.#banners.node,
+    this.#defaults, this.#table.node, this.#schedules.node, this.#notes.node, this.#shared, this.#zone.node, this.#quiet.node, this.#end,
     h('slot', '', {name: 'footer'}), this.#said);
 
   constructor() {
     super();
     this.#sheet.replaceSync(theme + css + noticeCSS);
     Object.assign(this.attachShadow({mode: 'open'}), {adoptedStyleSheets: [this.#sheet]}).append(this.#panel);
+    guardDoubleClicks(this.#panel);
   }
 
   /**
@@ -203,8 +207,7 @@ export class HeraldPreferences extends Base {
   }
 
   /**
-   * The workspace whose preferences the panel shows first. The user can switch to their general preferences. It
-   * reflects the `workspace` attribute.
+   * The workspace whose preferences the user can switch to. It reflects the `workspace` attribute.
    */
   get workspace() { return this.getAttribute('workspace') || undefined; }
   set workspace(workspace) {
@@ -238,7 +241,7 @@ export class HeraldPreferences extends Base {
    * @param {string|null} [value]
    */
   attributeChangedCallback(name, was, value) {
-    if (name === 'workspace' && was !== value && this.#store) this.#use(this.herald ?? undefined);
+    if (name === 'workspace' && was !== value && this.#store) this.#use(this.herald ?? undefined, this.#scope.inWorkspace && !this.#visited);
     if (name === 'push') this.#withdrawPush();
     this.#translate();
     this.#link.follow();
@@ -247,16 +250,17 @@ export class HeraldPreferences extends Base {
 
   /**
    * @param {import('herald-client').Herald} [herald]
+   * @param {boolean} [inWorkspace] shows the workspace's preferences, and not the general ones
    * @param {string} [visited] is shown in place of the element's workspace
    */
-  #use(herald, visited) {
+  #use(herald, inWorkspace = false, visited = undefined) {
     this.#visited = visited;
     this.#store?.close();
     this.#store = herald && new Store(herald, () => this.#later(), visited ?? this.workspace, this.#lost);
     this.#mutes?.close();
     this.#mutes = herald && new MuteList(herald, this.#text, () => this.#later(), this.#lost);
     if (this.#mutes) this.#end.append(this.#mutes.node);
-    this.#scope.chooseWorkspace();
+    this.#scope.choose(inWorkspace);
     this.#withdrawPush();
     this.#draw();
   }
@@ -264,7 +268,7 @@ export class HeraldPreferences extends Base {
   /** @param {string} workspace */
   #visit(workspace) {
     const herald = this.herald ?? undefined;
-    this.#use(herald, workspace);
+    this.#use(herald, true, workspace);
     this.#panel.focus();
 
     // The next user may not belong there.
@@ -277,8 +281,8 @@ export class HeraldPreferences extends Base {
 
   /** Tells the user that a change was not saved, wherever the panel is by now. */
   #lost = () => {
-    if (this.checkVisibility() && this.#general?.snapshot.loaded) this.#unsaved = true;
-    else showUnsaved(this.#root, this.#sheet, this.#text, this.#lang);
+    this.#unsaved = true;
+    if (!this.checkVisibility() || !this.#general?.snapshot.loaded) showUnsaved(this.#root, this.#sheet, this.#text, this.#lang);
 
     this.#later();
   };
@@ -292,10 +296,14 @@ export class HeraldPreferences extends Base {
     this.#files = files;
 
     const builtIn = translations.get(closest([...translations.keys()], lang) ?? '');
-    const [loaded, own] = await Promise.all([builtIn?.().catch(reportError), loadOwnWords(this, lang, 'preferences', async () => english)]);
+    const [loaded, own] = await Promise.all([
+      builtIn && Promise.all(builtIn()).catch(reportError),
+      loadOwnWords(this, lang, 'preferences', async () => english),
+    ]);
     if (lang !== this.#lang || files !== this.#files) return;
 
-    this.#words = {...english, ...loaded?.default, ...own}; // after an update of the gateway, the texts may be another version's
+    // After an update of the gateway, the texts may be another version's.
+    this.#words = {...english, ...loaded?.[0].default, ...loaded?.[1].default, ...own};
     this.#locale = loaded || own || lang.startsWith('en-') || this.hasAttribute('text-paused') ? lang : 'en';
     this.#later();
   }

@@ -1,7 +1,7 @@
 // A gateway serves only its own version of the scripts. So a page fetches the parts of <herald-inbox> before it needs
 // them, and still has them after an update. Only an inbox.js that a gateway serves loads this file (internal/server/scripts.go).
 
-const PARTS = ['on-demand', 'push', 'tally', 'preferences', 'results'];
+const PARTS = ['on-demand', 'controls', 'push', 'tally', 'preferences', 'results'];
 const RETRY = 5_000; // ms after the first failure; it doubles
 
 const requested = /** @type {Set<string>} */ (new Set());

@@ -1,5 +1,5 @@
 import {directionOf} from './direction.js';
-import {BELL, CHECK, h, icon} from './dom.js';
+import {BELL, h, icon} from './dom.js';
 import {likeLink, safe} from './links.js';
 
 /** @typedef {import('./content.js').Content} Content */
@@ -129,7 +129,8 @@ function buttons(actions, {taken, text, act}) {
   if (taken) {
     const action = actions.find(({id}) => id === taken);
     const href = safe(action?.url);
-    node.append(h(href ? 'a' : 'p', 'action-taken', {href}, icon(CHECK), h('bdi', '', {}, action?.label ?? text('action-taken'))));
+    if (action) node.append(text('action-chosen'));
+    node.append(h(href ? 'a' : 'p', 'action-taken', {href}, h('bdi', '', {}, action?.label ?? text('action-taken'))));
     return node;
   }
   const said = h('p', 'action-said', {role: 'alert', dir: 'auto'});

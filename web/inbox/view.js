@@ -1,4 +1,4 @@
-import {Announcer} from './announcer.js';
+import {Announcer, openViews} from './announcer.js';
 import {BELL, h, icon} from './dom.js';
 import {nothing} from './list.js';
 import {Opener} from './opener.js';
@@ -107,6 +107,9 @@ export class View {
     const snapshot = binding?.list.snapshot ?? {...nothing, loading: host.options.user !== null};
     const unread = (/** @type {string[]|undefined} */ kinds) => (workspace || kinds ? binding?.unread(kinds) ?? 0 : snapshot.unread);
     this.#timer = 0;
+    if (binding && host.open) openViews.add(this);
+    else openViews.delete(this);
+
     binding?.count(Boolean(workspace) || (host.open && panel.tabs.byKind));
 
     // The gateway has one "seen" position for all workspaces, so opening one would clear the others' badges.

@@ -43,6 +43,7 @@ export const words = /** @type {Record<string, Record<string, string>>} */ ({
     warning: 'Warning',
     error: 'Error',
     progress: 'Progress',
+    'action-chosen': 'Your response:',
     'action-taken': 'You have already responded.',
     'action-failed': 'That did not work. Please try again.',
     comma: ', ',

@@ -62,6 +62,7 @@ export default {
   warning: 'تحذير',
   error: 'خطأ',
   progress: 'التقدّم',
+  'action-chosen': 'ردك:',
   'action-taken': 'سبق أن أجبت.',
   'action-failed': 'لم تنجح العملية. يُرجى المحاولة مجددًا.',
   comma: '، ',

@@ -63,6 +63,7 @@ export default {
   warning: 'Warnung',
   error: 'Fehler',
   progress: 'Fortschritt',
+  'action-chosen': 'Ihre Antwort:',
   'action-taken': 'Sie haben bereits geantwortet.',
   'action-failed': 'Das hat nicht geklappt. Bitte versuchen Sie es noch einmal.',
   comma: ', ',

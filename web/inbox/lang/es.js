@@ -66,6 +66,7 @@ export default {
   warning: 'Advertencia',
   error: 'Error',
   progress: 'Progreso',
+  'action-chosen': 'Tu respuesta:',
   'action-taken': 'Ya has respondido.',
   'action-failed': 'No ha funcionado. Inténtalo de nuevo.',
   comma: ', ',

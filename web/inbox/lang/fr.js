@@ -67,6 +67,7 @@ export default {
   warning: 'Avertissement',
   error: 'Erreur',
   progress: 'Progression',
+  'action-chosen': 'Votre réponse :',
   'action-taken': 'Vous avez déjà répondu.',
   'action-failed': 'Cela n’a pas fonctionné. Veuillez réessayer.',
   comma: ', ',

@@ -62,6 +62,7 @@ export default {
   warning: '警告',
   error: 'エラー',
   progress: '進行状況',
+  'action-chosen': '回答：',
   'action-taken': 'すでに回答済みです。',
   'action-failed': '処理できませんでした。もう一度お試しください。',
   comma: '、',

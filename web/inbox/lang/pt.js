@@ -67,6 +67,7 @@ export default {
   warning: 'Aviso',
   error: 'Erro',
   progress: 'Progresso',
+  'action-chosen': 'Sua resposta:',
   'action-taken': 'Você já respondeu.',
   'action-failed': 'Não funcionou. Tente novamente.',
   comma: ', ',

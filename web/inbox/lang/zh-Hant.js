@@ -62,6 +62,7 @@ export default {
   warning: '警告',
   error: '錯誤',
   progress: '進度',
+  'action-chosen': '你的回覆：',
   'action-taken': '你已經回覆過了。',
   'action-failed': '操作失敗，請再試一次。',
   comma: '、',

@@ -62,6 +62,7 @@ export default {
   warning: '警告',
   error: '错误',
   progress: '进度',
+  'action-chosen': '你的回复：',
   'action-taken': '你已经回复过了。',
   'action-failed': '操作失败，请重试。',
   comma: '、',

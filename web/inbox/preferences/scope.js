@@ -10,6 +10,7 @@ export class Scope {
   #workspaceLabel = h('span', '');
   node = h('div', 'scopes', {role: 'radiogroup', hidden: true},
     h('label', 'scope', {}, this.#everywhere, this.#everywhereLabel), h('label', 'scope', {}, this.#workspace, this.#workspaceLabel));
+  hint = h('p', 'scope-hint');
 
   /**
    * @param {(name: string) => string} text
@@ -20,7 +21,8 @@ export class Scope {
     this.node.onchange = changed;
   }
 
-  chooseWorkspace() { this.#workspace.checked = true; }
+  /** @param {boolean} inWorkspace */
+  choose(inWorkspace) { (inWorkspace ? this.#workspace : this.#everywhere).checked = true; }
 
   get inWorkspace() { return !this.node.hidden && this.#workspace.checked; }
 
@@ -33,6 +35,8 @@ export class Scope {
     this.node.hidden = !offered;
     this.node.ariaLabel = text('scopes');
     say(this.#everywhereLabel, text('everywhere'));
+    this.hint.hidden = !this.inWorkspace;
+    say(this.hint, text('scope-hint').replace('{name}', () => text('everywhere')));
     this.#workspaceLabel.replaceChildren(...(name ? withName(text('in-workspace'), name) : [text('this-workspace')]));
   }
 }

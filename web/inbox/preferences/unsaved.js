@@ -1,4 +1,5 @@
 import {h} from '../dom.js';
+import {Overlay} from '../overlay.js';
 
 /** The notice that is showing. One is enough for any number of changes. */
 let shown = /** @type {HTMLElement|undefined} */ (undefined);
@@ -23,5 +24,5 @@ export function showUnsaved(root, sheet, text, lang) {
   shown?.remove();
   shown = node;
   parent.append(node);
-  box.showPopover();
+  new Overlay(box).show();
 }

@@ -12,6 +12,7 @@ export default {
   everywhere: 'في كل مكان',
   'in-workspace': 'في {name}',
   'this-workspace': 'في مساحة العمل هذه',
+  'scope-hint': 'الإشعارات التي لا تنتمي إلى مساحة عمل تتبع «{name}».',
   inherited: 'موروث',
   overridden: 'معدَّل في مساحة العمل هذه',
   reset: 'إعادة الضبط',

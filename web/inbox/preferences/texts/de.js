@@ -12,6 +12,7 @@ export default {
   everywhere: 'Überall',
   'in-workspace': 'In {name}',
   'this-workspace': 'In diesem Arbeitsbereich',
+  'scope-hint': 'Für Benachrichtigungen ohne Arbeitsbereich gilt „{name}“.',
   inherited: 'Übernommen',
   overridden: 'Im Arbeitsbereich geändert',
   reset: 'Zurücksetzen',

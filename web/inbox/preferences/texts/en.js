@@ -12,6 +12,7 @@ export default {
   everywhere: 'Everywhere',
   'in-workspace': 'In {name}',
   'this-workspace': 'In this workspace',
+  'scope-hint': 'Notifications without a workspace follow “{name}”.',
   inherited: 'Inherited',
   overridden: 'Changed in this workspace',
   reset: 'Reset',

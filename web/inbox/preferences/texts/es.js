@@ -12,6 +12,7 @@ export default {
   everywhere: 'En todas partes',
   'in-workspace': 'En {name}',
   'this-workspace': 'En este espacio de trabajo',
+  'scope-hint': 'Las notificaciones sin espacio de trabajo siguen «{name}».',
   inherited: 'Heredado',
   overridden: 'Cambiado en este espacio',
   reset: 'Restablecer',

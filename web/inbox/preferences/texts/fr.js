@@ -12,6 +12,7 @@ export default {
   everywhere: 'Partout',
   'in-workspace': 'Dans {name}',
   'this-workspace': 'Dans cet espace de travail',
+  'scope-hint': 'Les notifications sans espace de travail suivent « {name} ».',
   inherited: 'Hérité',
   overridden: 'Modifié dans cet espace',
   reset: 'Réinitialiser',

@@ -12,6 +12,7 @@ export default {
   everywhere: 'すべての場所',
   'in-workspace': '{name} 内',
   'this-workspace': 'このワークスペース内',
+  'scope-hint': 'ワークスペースのない通知には「{name}」の設定が適用されます。',
   inherited: '継承',
   overridden: 'このワークスペースで変更済み',
   reset: 'リセット',

@@ -12,6 +12,7 @@ export default {
   everywhere: 'Em todo lugar',
   'in-workspace': 'Em {name}',
   'this-workspace': 'Neste espaço de trabalho',
+  'scope-hint': 'As notificações sem espaço de trabalho seguem “{name}”.',
   inherited: 'Herdado',
   overridden: 'Alterado neste espaço',
   reset: 'Redefinir',

@@ -12,6 +12,7 @@ export default {
   everywhere: '所有位置',
   'in-workspace': '在 {name} 中',
   'this-workspace': '在此工作區中',
+  'scope-hint': '不屬於工作區的通知使用「{name}」的設定。',
   inherited: '已繼承',
   overridden: '已在此工作區變更',
   reset: '重設',

@@ -12,6 +12,7 @@ export default {
   everywhere: '所有位置',
   'in-workspace': '在 {name} 中',
   'this-workspace': '在此工作区中',
+  'scope-hint': '不属于工作区的通知使用“{name}”的设置。',
   inherited: '已继承',
   overridden: '已在此工作区更改',
   reset: '重置',

@@ -10,8 +10,8 @@ declare const Base: typeof HTMLElement;
  *   the panel shows all available channels, including the custom channels that can reach the user.
  * @attr push The path of the service worker for Web Push. The default is `/herald-sw.js`. Set it to `off` to hide the
  *   Web Push switch.
- * @attr workspace Opens the panel on the user's preferences for this workspace. The user can switch to their general
- *   preferences.
+ * @attr workspace Lets the user switch from their general preferences, on which the panel opens, to their preferences
+ *   for this workspace.
  * @attr workspace-name The name to show for that workspace if the gateway doesn't supply a registered name.
  * @attr lang The language of the panel. The default is the page's language.
  * @attr words The URLs of words files, separated by spaces, as in `/words.pl.json /words.cs.json`. The panel loads the
@@ -45,6 +45,7 @@ declare const Base: typeof HTMLElement;
  * @csspart pause-date The field for the date on which the pause ends.
  * @csspart pause-days,pause-day The group of weekdays, and each day.
  * @csspart scopes,scope The choice between "Everywhere" and the current workspace, and each of the two options.
+ * @csspart scope-hint In a workspace, the note that notifications without a workspace follow "Everywhere".
  * @csspart scope-title A heading that says that the preferences below it apply to all workspaces.
  * @csspart email-off,email-off-text A banner that explains why the user isn't getting email, and its text.
  * @csspart turn-on The "Turn on" button in that banner.
@@ -106,8 +107,7 @@ export declare class HeraldPreferences extends Base {
     get options(): import("herald-client").Options;
     set options(options: import("herald-client").Options);
     /**
-     * The workspace whose preferences the panel shows first. The user can switch to their general preferences. It
-     * reflects the `workspace` attribute.
+     * The workspace whose preferences the user can switch to. It reflects the `workspace` attribute.
      */
     get workspace(): string | undefined;
     set workspace(workspace: string | undefined);
