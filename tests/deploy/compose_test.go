@@ -343,8 +343,8 @@ func TestComposeFitsNginx(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := gatewaysAlias + ":" + port + " resolve"
-		if !slices.Equal(got, []string{want, want}) {
-			t.Errorf("nginx's upstreams are %v, want %v twice for %s", got, want, name)
+		if !slices.Equal(got, []string{want, want, want}) {
+			t.Errorf("nginx's upstreams are %v, want %v three times for %s", got, want, name)
 		}
 	}
 	// resolve needs a resolver, and nginx 1.27.3. Versions before 1.30 lack security fixes.

@@ -65,7 +65,7 @@ func startSite(t *testing.T, gateway string) *nginx {
 			substitute(t, read(t, "../../deploy/nginx-site.conf"), []substitution{
 				{"listen 80;", "listen " + n.Addr + ";", 1},
 				{"/var/log/nginx/herald.log", n.accessLog, 1},
-				{"/var/log/nginx/herald-error.log", n.errorLog, 1},
+				{"/var/log/nginx/herald-error.log", n.errorLog, 2},
 				{"server 127.0.0.1:3000;", "server " + gateway + ";", 1},
 			}) + "}\n"
 	})
@@ -95,7 +95,7 @@ func (n *nginx) substitutions(dir string) []substitution {
 		{"listen 8080;", "listen " + n.Addr + ";", 1},
 		{"pid /run/nginx.pid;", "pid " + filepath.Join(dir, "pid") + ";", 1},
 		{"access_log /var/log/nginx/access.log ", "access_log " + n.accessLog + " ", 1},
-		{"error_log /var/log/nginx/error.log ", "error_log " + n.errorLog + " ", 2},
+		{"/var/log/nginx/error.log ", n.errorLog + " ", 3},
 		{"\nhttp {\n", "\nhttp {\n" + tempPaths(dir), 1},
 	}
 }
@@ -123,7 +123,7 @@ func substitute(t *testing.T, conf string, subs []substitution) string {
 // runServer starts a server, waits until it listens on addr, and ends it with the test.
 func runServer(t *testing.T, cmd *exec.Cmd, addr string) {
 	t.Helper()
-	name := filepath.Base(cmd.Path)
+	name := cmd.String()
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	cmd.SysProcAttr = proctest.Attr(syscall.SIGTERM)

@@ -1,14 +1,13 @@
 package deploy
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,34 +19,55 @@ import (
 
 // otherProxies are the configurations for proxies beside nginx. Only addresses, TLS and timeouts differ
 // from what ships.
-var otherProxies = map[string]func(t *testing.T, addr, gateway string){
-	"haproxy": func(t *testing.T, addr, gateway string) {
-		file := shipped(t, "haproxy.cfg", []substitution{
-			{"log /dev/log local0", "log stdout format raw local0", 1}, {"bind :80 ", "bind " + addr + " ", 1}, {"127.0.0.1:3000", gateway, 1},
-		})
-		runServer(t, exec.Command(redistest.Require(t, "haproxy"), "-db", "-f", file), addr)
-	},
-	"caddy": func(t *testing.T, addr, gateway string) {
-		_, port, _ := net.SplitHostPort(addr)
-		file := shipped(t, "Caddyfile", []substitution{
-			{"\tgrace_period 10s ", "\tadmin off\n\tgrace_period 100ms ", 1}, {"\nnotify.example.com {", "\nhttp://:" + port + " {\n\tbind 127.0.0.1", 1}, {"127.0.0.1:3000", gateway, 1},
-		})
-		cmd := exec.Command(redistest.Require(t, "caddy"), "run", "--adapter", "caddyfile", "--config", file)
-		cmd.Env = []string{"HOME=" + t.TempDir()}
-		runServer(t, cmd, addr)
-	},
-	"traefik": func(t *testing.T, addr, gateway string) {
-		file := shipped(t, "traefik.yml", []substitution{
-			{"Host(`notify.example.com`)", "(Host(`127.0.0.1`) || Host(`app.example`))", 2}, {"tls: {}", "", 2}, {"127.0.0.1:3000", gateway, 1},
-			{"timeout: 1s}", "timeout: 1m}", 1}, // one late health check would take the only gateway out
-		})
-		runServer(t, exec.Command(redistest.Require(t, "traefik"), "--global.checkNewVersion=false",
-			"--providers.file.filename="+file, "--entryPoints.websecure.address="+addr), addr)
-		web := client(t, "127.0.0.1")
-		await.True(t, "Traefik has loaded its routes", func() bool {
-			return do(t, web, "GET", "http://"+addr+"/health/ready", "", nil).Status == http.StatusOK
-		})
-	},
+var otherProxies = map[string]proxyStarter{"haproxy": startHAProxy, "caddy": startCaddy, "traefik": startTraefik}
+
+// proxyStarter runs a proxy that listens on addr.
+type proxyStarter func(t *testing.T, addr string, gateways ...string)
+
+func startHAProxy(t *testing.T, addr string, gateways ...string) {
+	var servers string
+	for i, gateway := range gateways {
+		servers += fmt.Sprintf("server gateway%d %s\n", i+1, gateway)
+	}
+
+	file := shipped(t, "haproxy.cfg", []substitution{
+		{"log /dev/log local0", "log stdout format raw local0", 1},
+		{"bind :80 ", "bind " + addr + " ", 1},
+		{"server gateway1 127.0.0.1:3000\n", servers, 1},
+	})
+	runServer(t, asService(redistest.Require(t, "haproxy"), "-db", "-f", file), addr)
+}
+
+func startCaddy(t *testing.T, addr string, gateways ...string) {
+	_, port, _ := net.SplitHostPort(addr)
+	file := shipped(t, "Caddyfile", []substitution{
+		{"\tgrace_period 10s ", "\tadmin off\n\tgrace_period 100ms ", 1},
+		{"\nnotify.example.com {", "\nhttp://:" + port + " {\n\tbind 127.0.0.1", 1},
+		{"127.0.0.1:3000", strings.Join(gateways, " "), 1},
+	})
+
+	cmd := asService(redistest.Require(t, "caddy"), "run", "--adapter", "caddyfile", "--config", file)
+	cmd.Env = []string{"HOME=" + t.TempDir()}
+	runServer(t, cmd, addr)
+}
+
+func startTraefik(t *testing.T, addr string, gateways ...string) {
+	subs := []substitution{
+		{"Host(`notify.example.com`)", "(Host(`127.0.0.1`) || Host(`app.example`))", 2},
+		{"tls: {}", "", 2},
+		{"127.0.0.1:3000", strings.Join(gateways, "\n          - url: http://"), 1},
+	}
+	if len(gateways) == 1 { // one late health check would take the only gateway out
+		subs = append(subs, substitution{"timeout: 1s}", "timeout: 1m}", 1})
+	}
+
+	runServer(t, asService(redistest.Require(t, "traefik"), "--global.checkNewVersion=false",
+		"--providers.file.filename="+shipped(t, "traefik.yml", subs), "--entryPoints.websecure.address="+addr), addr)
+
+	web := client(t, "127.0.0.1")
+	await.True(t, "Traefik has loaded its routes", func() bool {
+		return do(t, web, "GET", "http://"+addr+"/health/ready", "", nil).Status == http.StatusOK
+	})
 }
 
 // shipped copies a configuration of deploy/ with other addresses, and returns its path.
@@ -93,7 +113,7 @@ func TestOtherProxies(t *testing.T) {
 }
 
 // passesOn checks what reaches the gateway of a client that lies.
-func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
+func passesOn(t *testing.T, start proxyStarter) {
 	t.Helper()
 	var got record[seen]
 	addr := redistest.FreeAddr(t)
@@ -105,8 +125,7 @@ func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
 	if a := do(t, client(t, "127.0.0.2"), "GET", "http://"+addr+"/ws", "", lies); a.Status != 200 {
 		t.Fatalf("GET /ws: %d %s", a.Status, a.Body)
 	}
-	all := got.all() // with the proxy's questions for readiness
-	mine := all[slices.IndexFunc(all, func(s seen) bool { return s.Header.Get("Cookie") != "" })]
+	mine := got.all()[0]
 	for name, want := range map[string]string{
 		"X-Forwarded-For": "127.0.0.2", "X-Forwarded-Proto": "http", "X-Forwarded-Host": "app.example:8080", "Forwarded": "", "Upgrade": "",
 	} {
@@ -123,7 +142,7 @@ func passesOn(t *testing.T, start func(t *testing.T, addr, gateway string)) {
 
 // endsClosedStreams checks that the gateway learns of a closed event stream without writing to it.
 // Otherwise the user would still count as online.
-func endsClosedStreams(t *testing.T, start func(t *testing.T, addr, gateway string)) {
+func endsClosedStreams(t *testing.T, start proxyStarter) {
 	t.Helper()
 	var ended atomic.Bool
 	addr := redistest.FreeAddr(t)

@@ -31,9 +31,12 @@ type seen struct {
 	Header http.Header
 }
 
+// recorder records all requests but a proxy's health checks.
 func recorder(into *record[seen]) http.HandlerFunc {
 	return func(_ http.ResponseWriter, r *http.Request) {
-		into.add(seen{Host: r.Host, Target: r.RequestURI, Header: r.Header.Clone()})
+		if r.URL.Path != "/health/ready" {
+			into.add(seen{Host: r.Host, Target: r.RequestURI, Header: r.Header.Clone()})
+		}
 	}
 }
 
@@ -267,6 +270,10 @@ func TestNginxPassesEventsOnAtOnce(t *testing.T) {
 	t.Parallel()
 	headRead := make(chan struct{})
 	n := startNginx(t, backend(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/events" {
+			return
+		}
+
 		w.Header().Set("Content-Type", "text/event-stream")
 		_ = http.NewResponseController(w).Flush()
 		select {

@@ -103,7 +103,7 @@ func TestNginxFindsNewReplicas(t *testing.T) {
 		return substitute(t, read(t, "../../deploy/nginx.conf"), append(n.substitutions(dir),
 			substitution{"\nworker_processes ", "\nuser daemon daemon;\nworker_processes ", 1}, // Debian lacks its default group
 			substitution{"resolver 127.0.0.11 ", "resolver " + dns.addr + " ", 1},
-			substitution{gatewaysAlias + ":3000 ", gatewaysAlias + ":" + port + " ", 2},
+			substitution{gatewaysAlias + ":3000 ", gatewaysAlias + ":" + port + " ", 3},
 		))
 	})
 
@@ -112,7 +112,7 @@ func TestNginxFindsNewReplicas(t *testing.T) {
 		running := replicas[:count]
 		dns.addrs.Store(&running)
 
-		for _, path := range []string{"/inbox", "/events"} { // one for each upstream
+		for _, path := range []string{"/inbox", "/ws", "/events"} { // one for each upstream
 			await.True(t, path+" reaches exactly "+strconv.Itoa(count)+" gateways", func() bool {
 				reached := map[string]bool{}
 				for range 2 * len(replicas) {
