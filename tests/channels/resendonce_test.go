@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ type failure struct {
 	UserID       string
 	Notification int64
 	State        string
+	StateAt      int64
 }
 
 // failForGood publishes to n users, and repairs the service once all messages have failed permanently.
@@ -37,21 +39,28 @@ func (s *stage) failForGood(n int) (users []string, failures []failure) {
 		s.awaitState(users[i:], "failed")
 	}
 
-	s.await("the list of failures", func() (any, bool) {
-		var page struct{ Failures []failure }
-		s.must(s.g.Admin("/failures.json")).Decode(s.t, &page)
-		failures = page.Failures
-
-		return failures, len(failures) == n
-	})
+	failures = s.awaitFailures(n, "failed")
 	s.service.behave(conduct{})
 
 	return users, failures
 }
 
+// awaitFailures waits until the failures page has n entries, which all have a state.
+func (s *stage) awaitFailures(n int, state string) []failure {
+	s.t.Helper()
+
+	var page struct{ Failures []failure }
+	s.await(fmt.Sprint(n, " failures in the state ", state), func() (any, bool) {
+		s.must(s.g.Admin("/failures.json")).Decode(s.t, &page)
+		return page, len(page.Failures) == n && !slices.ContainsFunc(page.Failures, func(f failure) bool { return f.State != state })
+	})
+
+	return page.Failures
+}
+
 // resendAsOperator sends the failures page's request. It may be called from any goroutine.
 func (s *stage) resendAsOperator(node *gatewaytest.Gateway, f failure) (queued bool) {
-	url := fmt.Sprintf("%s/resend?user=%s&notification=%d&channel=%s", node.AdminURL, f.UserID, f.Notification, s.name)
+	url := fmt.Sprintf("%s/resend?user=%s&notification=%d&channel=%s&seenAt=%d", node.AdminURL, f.UserID, f.Notification, s.name, f.StateAt)
 	request := httptest.NewRequestWithContext(s.t.Context(), "POST", url, nil)
 	request.RequestURI = ""
 	request.Close = true
@@ -166,4 +175,37 @@ func TestOperatorResendsAgainWhatHasFailedAgain(t *testing.T) {
 		s.expectCopies(users, 1)
 		s.awaitFailedCount(0)
 	}, "email", "webpush")
+}
+
+func TestOperatorsResendOnceWhatOnlyOneDeviceHasMissed(t *testing.T) {
+	eachChannel(t, func(t *testing.T, c channel) {
+		s := newStage(t, c)
+		users := s.users("user", 1)
+		nodes := []*gatewaytest.Gateway{s.g}
+
+		address, response := s.service.add(s.g, users[0])
+		s.must(response)
+		s.service.mu.Lock()
+		s.service.users[address] = "broken"
+		s.service.mu.Unlock()
+
+		broken := c.refusals[0].conduct
+		broken.only = "broken"
+		s.service.behave(broken)
+		s.notify(`"userId":"` + users[0] + `"`)
+		seen := s.awaitFailures(1, "sent_elsewhere")
+
+		if s.resendAsOperator(s.g, failure{UserID: users[0], Notification: seen[0].Notification}) {
+			t.Error("it was resent for an operator who has not seen that a device has it")
+		}
+
+		for _, want := range []int{1, 0} {
+			if got := s.resendTogether(nodes, seen); got != want {
+				t.Errorf("%d requests have queued it, want %d", got, want)
+			}
+			s.awaitNoResends()
+			s.redis.Client().Del(t.Context(), "user:{"+users[0]+"}:resendclaims")
+		}
+		s.expectCopies(users, 2)
+	}, "webpush")
 }
