@@ -54,10 +54,9 @@ func otherProxy(start proxyStarter) func(*testing.T, string, []string) (string, 
 	}
 }
 
-// The files take turns, because each needs thousands of ports and open files.
+// This test runs alone, and one file at a time. Each file needs thousands of ports and open files, and so many
+// connects would delay the clients of other tests.
 func TestIntegrationProxiesServe3000PagesWhileANodeHangs(t *testing.T) {
-	t.Parallel()
-
 	for _, file := range slices.Sorted(maps.Keys(installations)) {
 		t.Run(file, func(t *testing.T) {
 			requireOpenFiles(t, 16384)
