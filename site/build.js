@@ -16,6 +16,13 @@ const docs = path.join(source, 'docs');
 const pages = path.join(here, '.pages');
 const assets = path.join(pages, 'public');
 
+// The Markdown files to copy. A link to one outside the manual, such as an example's README, adds it.
+const markdownFiles = new Set(fs.readdirSync(docs, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.md'))
+  .map((name) => path.join(docs, name)));
+
+markdownFiles.add(path.join(source, 'CHANGELOG.md'));
+
 // Pages of earlier releases, which their messages and other people's links still name.
 const REDIRECTS = { audiences: 'topics', jwt: 'login' };
 
@@ -38,6 +45,17 @@ function publishSourceFile(name) {
 }
 
 /**
+ * Makes a page of a Markdown file outside the manual, and returns its address. A README takes its folder's name.
+ * @param {string} name the file's path in the repository
+ */
+function publishSourcePage(name) {
+  markdownFiles.add(path.join(source, name));
+
+  // Some file systems can't tell SECURITY.md from the manual's security.md.
+  return name.includes('/') ? name.replace('/README.md', '.md') : `project/${name.toLowerCase()}`;
+}
+
+/**
  * Returns where a link to a file leads on the site, and whether VitePress has a page there.
  * @param {string} file an absolute path
  */
@@ -48,6 +66,7 @@ function locate(file) {
   if (name === '../CHANGELOG.md') return { address: 'changelog.md', isPage: true };
   if (name === 'openapi.yaml') return { address: 'api.md', isPage: true };
   if (name === 'openapi-portable.yaml') return { address: name, isPage: false };
+  if (name.startsWith('..') && name.endsWith('.md')) return { address: publishSourcePage(path.relative(source, file)), isPage: true };
   if (name.startsWith('..')) return { address: publishSourceFile(path.relative(source, file)), isPage: false };
 
   return { address: name, isPage: true };
@@ -67,7 +86,16 @@ function copyPage(file) {
     return isPage ? `(${relative}${anchor})` : `(${relative}){target="_self"}`;
   });
 
-  write(path.join(pages, own), text);
+  // Vite bundles the images, but only those inside its folder.
+  const withImages = text.replace(/(?<=^<img src=")[^":]+(?=")/gm, (target) => {
+    const image = path.resolve(path.dirname(file), target);
+    const copy = path.join('img', path.relative(source, image));
+    fs.cpSync(image, path.join(pages, copy));
+
+    return `./${path.relative(path.dirname(own), copy)}`;
+  });
+
+  write(path.join(pages, own), withImages);
 }
 
 function writeApiReference() {
@@ -101,11 +129,9 @@ fs.cpSync(path.join(here, '../web/favicon.svg'), path.join(assets, 'icon.svg'));
 fs.cpSync(path.join(here, 'home.md'), path.join(pages, 'index.md'));
 fs.cpSync(path.join(docs, 'img'), path.join(pages, 'img'), { recursive: true });
 
-for (const name of [...fs.readdirSync(docs, { recursive: true, encoding: 'utf8' }), '../CHANGELOG.md']) {
-  if (name.endsWith('.md')) copyPage(path.join(docs, name));
-}
-
 writeApiReference();
+
+for (const file of markdownFiles) copyPage(file); // the loop also visits the files that it adds
 
 for (const [from, to] of Object.entries(REDIRECTS)) {
   const redirect = `<meta http-equiv="refresh" content="0; url=${to}.html">`;

@@ -38,6 +38,16 @@ export function withLinks(text, replace) {
 }
 
 /**
+ * Returns the table rows that begin with a link, in a part of the manual's table of contents.
+ * @param {string} contents
+ */
+export function pagesIn(contents) {
+  const rows = [...contents.matchAll(/^\| \[([^\]]+)\]\(([^)]+)\) \| (.*) \|$/gm)];
+
+  return rows.map(([, name, file, description]) => ({ name, file, description }));
+}
+
+/**
  * Reads the sidebar from the manual's table of contents. Each `##` heading is a section, and each table row that begins with a
  * link is a page.
  * @param {string} contents
@@ -46,32 +56,26 @@ export function sidebarOf(contents) {
   const sections = contents.split(/^## /m).slice(1);
 
   return sections.map((section) => {
-    const rows = [...section.matchAll(/^\| \[([^\]]+)\]\(([^)]+)\)/gm)];
-    const items = rows.map(([, text, file]) => ({ text, link: `/${file}` }));
+    const items = pagesIn(section).map(({ name, file }) => ({ text: name, link: `/${file}` }));
 
     return { text: section.slice(0, section.indexOf('\n')), collapsed: true, items };
   });
 }
 
 /**
- * Gives each cell of a table with three columns or more its column's heading, which a phone shows above the cell.
+ * Gives each cell of a table its column's heading, which a phone shows above the cell.
  * @param {{type: string, content: string, attrSet(name: string, value: string): void}[]} tokens a page, as markdown-it has parsed it
  */
 export function labelCells(tokens) {
-  let table = tokens[0];
   let column = 0;
 
   /** @type {string[]} */
   let headings = [];
 
   for (const [i, token] of tokens.entries()) {
-    if (token.type === 'table_open') [table, headings] = [token, []];
+    if (token.type === 'table_open') headings = [];
     if (token.type === 'tr_open') column = 0;
     if (token.type === 'th_open') headings.push(tokens[i + 1].content.replace(/\]\([^)]*\)|[[`*]/g, ''));
-
-    if (token.type === 'td_open' && headings.length >= 3) {
-      table.attrSet('class', 'wide');
-      token.attrSet('data-label', headings[column++]);
-    }
+    if (token.type === 'td_open') token.attrSet('data-label', headings[column++]);
   }
 }

@@ -2,11 +2,12 @@
 import fs from 'node:fs';
 import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
-import { labelCells, sidebarOf } from '../markdown.js';
+import { labelCells, pagesIn, sidebarOf } from '../markdown.js';
 
 const base = process.env.SITE_BASE || '/';
 const read = (/** @type {string} */ name) => fs.readFileSync(new URL(`../.pages/${name}`, import.meta.url), 'utf8');
 const sidebar = sidebarOf(read('contents.md'));
+const listedPages = pagesIn(read('contents.md'));
 
 sidebar[0].collapsed = false;
 
@@ -49,9 +50,6 @@ export default defineConfig({
     config(md) {
       md.core.ruler.push('label-cells', (state) => labelCells(state.tokens));
 
-      // VitePress's own rule drops the class.
-      md.renderer.rules.table_open = (tokens, i) => `<table tabindex="0" class="${tokens[i].attrGet('class') ?? ''}">\n`;
-
       // Vue would evaluate {{ … }} in inline code.
       md.renderer.rules.code_inline = (tokens, i) => {
         const { content } = tokens[i];
@@ -88,6 +86,17 @@ export default defineConfig({
       provider: 'local',
       options: {
         detailedView: true,
+
+        // People search for a page by the words of the table of contents, which the page itself may never use.
+        _render(markdown, env, md) {
+          const page = listedPages.find(({ file }) => file === env.relativePath);
+          if (!page) return md.render(markdown, env);
+
+          const nameBeside = (/** @type {string} */ title) => (title.toLowerCase().includes(page.name.toLowerCase()) ? title : `${page.name}: ${title}`);
+
+          return md.render(markdown.replace(/^# (.*)/m, (_, title) => `# ${nameBeside(title)} {#${slug(title)}}\n\n${page.description}`), env);
+        },
+
         // VitePress sends these functions to the browser as text, so they can't use anything outside themselves.
         miniSearch: {
           options: {
@@ -104,12 +113,17 @@ export default defineConfig({
               // Someone who types a setting's name wants its description.
               if (term === 'herald' && id.includes('/settings.html#herald_')) return 10;
 
-              // Reference pages repeat a word more often than the guide that explains it.
-              if (/\/(reference\/|api\/schemas|changelog|architecture|contents|index|#)/.test(id)) return 0.4;
-              if (id.includes('/api/')) return 0.7;
+              // A page's introduction is the best place to start, above all if the page is named after the word.
+              const isIntroduction = Array.isArray(section?.titles) && section.titles.length === 0;
+              const isNamesake = ['', 'e', 's', 'es'].some((ending) => id.includes(`/${term}${ending}.html`));
+              if (isIntroduction && isNamesake && !id.includes('/api')) return 3;
+              if (isIntroduction && id.includes('/reference/')) return 0.8;
 
-              // A guide's introduction is the best place to start.
-              return Array.isArray(section?.titles) && section.titles.length === 0 ? 2 : 1;
+              // Reference pages repeat a word more often than the guide that explains it.
+              if (/\/(reference\/|project\/|api\/schemas|changelog|architecture|contents|index|#)/.test(id)) return 0.4;
+              if (/\/(api|examples)\//.test(id)) return 0.7;
+
+              return isIntroduction ? 2 : 1;
             },
           },
         },

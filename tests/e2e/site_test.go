@@ -42,6 +42,16 @@ var searches = map[string]string{
 	"disable email":       "preferences.html",
 	"express":             "real-time.html",
 	"backup":              "backups.html",
+	"example app":         "examples.html",
+	"preferences":         "preferences.html",
+	"settings":            "reference/settings.html",
+
+	// Only the table of contents has these words.
+	"scale out":         "scale.html",
+	"high availability": "scale.html",
+	"getting started":   "getting-started.html",
+	"i18n":              "languages.html",
+	"migration":         "import.html",
 
 	"delete user GDPR":             "security.html", // no section has all of these words
 	"let users opt out":            "unsubscribes.html",
@@ -85,6 +95,7 @@ func TestIntegrationSite(t *testing.T) {
 	}
 
 	checkSitePages(t, p, site)
+	checkTablesFit(t, p, site, os.DirFS(dir))
 	checkOperationsAreListed(t, dir)
 
 	p.do(chromedp.Navigate(site + "audiences.html"))
@@ -95,7 +106,8 @@ func TestIntegrationSite(t *testing.T) {
 func checkSitePages(t *testing.T, p *tab, site string) {
 	for page, shows := range map[string]string{
 		"":                 `[...document.images].some((e) => e.checkVisibility() && e.naturalWidth === 800 && (e.clientWidth === 400 || innerWidth < 800)) && document.querySelector("main a[href*=getting-started]")`,
-		"scheduling.html":  `document.querySelector("table.wide")`,
+		"scheduling.html":  `document.querySelector("table")`,
+		"examples.html":    `document.querySelector("main img").naturalWidth > 0 && document.querySelector("main a[href$='examples/realtime.html']")`,
 		"api.html":         `document.querySelector("main").innerText.includes("Authentication")`,
 		"api/schemas.html": `["12h", "<any name>"].every((text) => document.querySelector("main").textContent.includes(text))`,
 		"api/sending.html": `document.querySelector("main").innerText.includes("Idempotency-Key")`,
@@ -107,10 +119,48 @@ func checkSitePages(t *testing.T, p *tab, site string) {
 			p.await(scheme+" "+page, fmt.Sprintf(`getComputedStyle(document.documentElement).colorScheme === %q && Boolean(%s)`, scheme, shows))
 			p.await("the end of the transitions", `document.getAnimations().length === 0`)
 			p.await("nothing wider than the window", `document.documentElement.scrollWidth <= innerWidth`)
-			p.await("readable cells", `innerWidth > 640 || [...document.querySelectorAll(".wide td:not(:empty)")].every((e) => e.offsetWidth > 250)`)
+			p.await("readable cells", `innerWidth > 640 || [...document.querySelectorAll(".vp-doc td:not(:empty)")].every((e) => e.offsetWidth > 250)`)
 
 			for _, found := range p.axe() {
 				t.Errorf("%s /%s: %s", scheme, page, found)
+			}
+		}
+	}
+}
+
+// cutOffTables is a function that shows the main part of another page, and returns the headings of the tables that
+// don't fit. That is much quicker than opening the page.
+const cutOffTables = `((html) => {
+	const main = document.querySelector("main");
+	main.innerHTML = new DOMParser().parseFromString(html, "text/html").querySelector("main").innerHTML;
+	main.querySelectorAll("details").forEach((details) => { details.open = true; });
+
+	const isCutOff = (table) => table.scrollWidth > table.clientWidth + 1 || table.getBoundingClientRect().right > innerWidth;
+	return [...main.querySelectorAll("table")].filter(isCutOff).map((table) => table.rows[0].textContent);
+})`
+
+// checkTablesFit looks at every table of the site on a phone, upright and sideways.
+func checkTablesFit(t *testing.T, p *tab, site string, files fs.FS) {
+	names, _ := fs.Glob(files, "*.html")
+	nested, _ := fs.Glob(files, "*/*.html")
+
+	p.do(chromedp.Navigate(site + "scheduling.html"))
+
+	for _, width := range []int64{320, 720} {
+		p.emulate("light", width)
+
+		for _, name := range slices.Concat(names, nested) {
+			page, err := fs.ReadFile(files, name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !strings.Contains(string(page), "<table") {
+				continue
+			}
+
+			cutOff, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]string](cutOffTables+"("+jsonText(string(page))+")"))
+			if err != nil || len(cutOff) > 0 {
+				t.Errorf("%s has tables that are wider than %d pixels: %q, %v", name, width, cutOff, err)
 			}
 		}
 	}
@@ -175,6 +225,10 @@ func checkSiteLinks(t *testing.T, site fs.FS) {
 
 			if target.Host != "" || target.Opaque != "" {
 				continue
+			}
+
+			if strings.HasSuffix(target.Path, ".md.txt") {
+				t.Errorf("%s: %s shows raw Markdown", name, link)
 			}
 
 			file, inSite := strings.CutPrefix(target.Path, siteBase)
