@@ -26,6 +26,7 @@ import (
 const (
 	alwaysByEmail = `"fallback":{"after":1,"unless":"never","via":["email"]}`
 	invitation    = "BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nBEGIN:VEVENT\r\nUID:7\r\nSUMMARY:Föhnen\r\n" +
+		"DTSTAMP:20270104T090000Z\r\nDTSTART:20270301T090000Z\r\nSEQUENCE:1\r\nATTENDEE:mailto:ana@example.com\r\n" +
 		"ORGANIZER:mailto:bo@example.com\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 )
 

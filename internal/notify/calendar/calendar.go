@@ -21,11 +21,22 @@ var (
 	methodLine = regexp.MustCompile(`(?im)^METHOD(?:;[^:\n]*)?:([a-z0-9-]{1,40})[ \t\r]*$`)
 	firstLine  = regexp.MustCompile(`(?i)^BEGIN:VCALENDAR[ \t]*(\r?\n)`)
 	lastLine   = regexp.MustCompile(`(?i)\n([ \t]*)END:VCALENDAR\s*$`)
-	component  = regexp.MustCompile(`(?im)^BEGIN:V(EVENT|TODO|JOURNAL|FREEBUSY)`)
+	component  = regexp.MustCompile(`(?s)\nBEGIN:V(EVENT|TODO|JOURNAL|FREEBUSY).*?(?:\nEND:V(?:EVENT|TODO|JOURNAL|FREEBUSY)|$)`)
+	alarm      = regexp.MustCompile(`(?s)\nBEGIN:VALARM.*?\nEND:VALARM`)
 )
 
-// methods are those of RFC 5546, 1.4.
-var methods = []string{"PUBLISH", "REQUEST", "REPLY", "ADD", "CANCEL", "REFRESH", "COUNTER", "DECLINECOUNTER"}
+// methods maps each method of RFC 5546 to the properties that it requires of an event (3.2), besides those that all
+// invitations need. PUBLISH is sent as an ordinary attachment, so nothing is required of it here.
+var methods = map[string][]string{
+	"PUBLISH":        {},
+	"REQUEST":        {"ATTENDEE", "DTSTART", "SUMMARY"},
+	"REPLY":          {"ATTENDEE"},
+	"ADD":            {"DTSTART", "SEQUENCE", "SUMMARY"},
+	"CANCEL":         {"SEQUENCE"},
+	"REFRESH":        {"ATTENDEE"},
+	"COUNTER":        {"DTSTART", "SUMMARY"},
+	"DECLINECOUNTER": {"ATTENDEE", "SEQUENCE"},
+}
 
 // Is reports whether an attachment's name or media type says that it is a calendar file.
 func Is(name, mediaType string) bool {
@@ -83,7 +94,7 @@ func Read(content []byte, charset, method string) File {
 	f.Method = MethodIn(f.Text)
 	f.isRepaired = f.Text != string(content)
 
-	if f.Method == "" && slices.Contains(methods, f.typeMethod) && firstLine.MatchString(f.Text) {
+	if f.Method == "" && methods[f.typeMethod] != nil && firstLine.MatchString(f.Text) {
 		f.Text = firstLine.ReplaceAllString(f.Text, "${0}METHOD:"+f.typeMethod+"${1}")
 		f.Method = f.typeMethod
 		f.isMethodAdded = true
@@ -115,12 +126,10 @@ func (f *File) decode(content []byte, declared string) {
 }
 
 // Warning returns the worst reason why the file will not do what its sender evidently meant, or "". The text continues a
-// sentence that begins with the file, and quotes nothing but methods.
+// sentence that begins with the file, and quotes nothing from it but methods.
 func (f *File) Warning() string {
 	text := strings.ToUpper(foldedLine.ReplaceAllString(f.Text, ""))
-	has := func(name string) bool {
-		return strings.Contains(text, "\n"+name+":") || strings.Contains(text, "\n"+name+";")
-	}
+	missing := missingProperties(text, f.Method)
 	events := len(component.FindAllStringIndex(text, 2))
 
 	switch {
@@ -128,14 +137,14 @@ func (f *File) Warning() string {
 		return "has no event that a calendar can read: it needs a VEVENT between BEGIN:VCALENDAR and END:VCALENDAR"
 	case f.typeMethod != "" && f.Method != "" && f.typeMethod != f.Method:
 		return "has METHOD:" + f.Method + ", and is sent as that, although its type names another method"
-	case !slices.Contains(methods, cmp.Or(f.Method, f.typeMethod, "PUBLISH")):
+	case methods[cmp.Or(f.Method, f.typeMethod, "PUBLISH")] == nil:
 		return "has a method that calendars do not know: use one such as METHOD:REQUEST or METHOD:CANCEL"
 	case events == 1 && f.Method != "CANCEL" && f.Method != "PUBLISH" && strings.Contains(text, "\nSTATUS:CANCELLED"):
 		return "has STATUS:CANCELLED, but only a file with METHOD:CANCEL cancels an event"
 	case f.Method == "" && strings.Contains(text, ";RSVP=TRUE"):
 		return "asks for a reply, but is not sent as an invitation: add the line METHOD:REQUEST"
-	case IsInvitation(f.Method) && !(has("ORGANIZER") && has("UID")):
-		return "lacks an ORGANIZER or a UID, without which calendars cannot answer, update or cancel an invitation"
+	case len(missing) > 0:
+		return "lacks " + strings.Join(missing, ", ") + ", without which calendars may ignore an event with METHOD:" + f.Method
 	case IsInvitation(f.Method) && f.isMethodAdded:
 		return "has a method only in its type, so the attached copy lacks it: add the line METHOD:" + f.Method
 	case !IsInvitation(f.Method) && f.isRepaired: // only an invitation has a second copy
@@ -145,4 +154,29 @@ func (f *File) Warning() string {
 	}
 
 	return ""
+}
+
+// missingProperties returns the required properties that any component of an invitation lacks. text must be unfolded
+// and in upper case. The DTSTART of a time zone and the ATTENDEE of an alarm do not count.
+func missingProperties(text, method string) (missing []string) {
+	if !IsInvitation(method) {
+		return nil
+	}
+
+	for _, match := range component.FindAllStringSubmatch(alarm.ReplaceAllString(text, ""), -1) {
+		required := []string{"DTSTAMP", "ORGANIZER", "UID"}
+		if match[1] == "EVENT" {
+			required = append(required, methods[method]...)
+		}
+
+		for _, name := range required {
+			if !strings.Contains(match[0], "\n"+name+":") && !strings.Contains(match[0], "\n"+name+";") {
+				missing = append(missing, name)
+			}
+		}
+	}
+
+	slices.Sort(missing)
+
+	return slices.Compact(missing)
 }

@@ -8,6 +8,7 @@ import (
 )
 
 const request = "BEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nBEGIN:VEVENT\r\nUID:7\r\nSUMMARY:Café at\r\n  noon\r\n" +
+	"DTSTAMP:20270104T090000Z\r\nDTSTART:20270301T090000Z\r\nSEQUENCE:1\r\nATTENDEE:mailto:ana@example.com\r\n" +
 	"ORGANIZER;CN=Bo:mailto:bo@example.com\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 
 func with(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(request) }
@@ -78,6 +79,51 @@ func TestMistakesGetAWarning(t *testing.T) {
 		got := f.Warning()
 		if f.Method != c.method || !strings.Contains(got, c.warning) || (got == "") != (c.warning == "") {
 			t.Errorf("%q with %q: got %q and %q, want %q and %q", c.content, c.typeMethod, f.Method, got, c.method, c.warning)
+		}
+	}
+}
+
+func TestInvitationNeedsThePropertiesOfItsMethod(t *testing.T) {
+	// These are the required properties in the tables of RFC 5546, 3.2.
+	for method, required := range map[string]string{
+		"REQUEST":        "ATTENDEE DTSTAMP DTSTART ORGANIZER SUMMARY UID",
+		"REPLY":          "ATTENDEE DTSTAMP ORGANIZER UID",
+		"ADD":            "DTSTAMP DTSTART ORGANIZER SEQUENCE SUMMARY UID",
+		"CANCEL":         "DTSTAMP ORGANIZER SEQUENCE UID",
+		"REFRESH":        "ATTENDEE DTSTAMP ORGANIZER UID",
+		"COUNTER":        "DTSTAMP DTSTART ORGANIZER SUMMARY UID",
+		"DECLINECOUNTER": "ATTENDEE DTSTAMP ORGANIZER SEQUENCE UID",
+	} {
+		for name := range strings.FieldsSeq("ATTENDEE DTSTAMP DTSTART ORGANIZER SEQUENCE SUMMARY UID") {
+			f := Read([]byte(with("REQUEST", method, name, "X-"+name)), "", "")
+
+			got, want := f.Warning(), strings.Contains(required, name)
+			if (got != "") != want || strings.Contains(got, name) != want {
+				t.Errorf("%s without %s: got the warning %q", method, name, got)
+			}
+		}
+	}
+}
+
+func TestOnlyAnEventsOwnPropertiesCount(t *testing.T) {
+	const (
+		zone   = "BEGIN:VTIMEZONE\r\nBEGIN:STANDARD\r\nDTSTART:19701025T030000\r\nEND:STANDARD\r\nEND:VTIMEZONE\r\n"
+		alarm  = "BEGIN:VALARM\r\nATTENDEE:mailto:bo@example.com\r\nEND:VALARM\r\n"
+		second = "BEGIN:VEVENT\r\nUID:7\r\nEND:VEVENT\r\n"
+	)
+
+	for content, want := range map[string]string{
+		with("BEGIN:VEVENT", zone+"BEGIN:VEVENT", "UID", alarm+"UID"):    "",
+		with("DTSTART", "dtstart;TZID=Europe/Berlin"):                    "",
+		with("BEGIN:VEVENT", zone+"BEGIN:VEVENT", "DTSTART", "X-START"):  "lacks DTSTART,",
+		with("END:VEVENT", alarm+"END:VEVENT", "ATTENDEE", "X-ATTENDEE"): "lacks ATTENDEE,",
+		with("END:VCALENDAR", second+"END:VCALENDAR"):                    "lacks ATTENDEE, DTSTAMP, DTSTART, ORGANIZER, SUMMARY,",
+	} {
+		f := Read([]byte(content), "", "")
+
+		got := f.Warning()
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%q: got the warning %q, want %q", content, got, want)
 		}
 	}
 }
