@@ -252,7 +252,7 @@ func newConnector(t redisx.Topology, authoritiesFile string, o redisx.ConnectOpt
 func (c *Config) warnOfIgnoredOptions(setting string, topologies ...redisx.Topology) {
 	for _, t := range topologies {
 		if len(t.Ignored) > 0 {
-			c.Warn(fmt.Sprintf("%s: ignoring %s: HERALD_REDIS_TIMEOUT sets the timeouts, and the gateway never retries a command",
+			c.Warn(fmt.Sprintf("%s: ignoring %s: HERALD_REDIS_TIMEOUT sets the timeouts, and the gateway decides itself how to connect and never retries a command",
 				c.NameOf(setting), strings.Join(t.Ignored, ", ")))
 		}
 	}

@@ -12,10 +12,11 @@ import (
 // maxPoolSize is the largest value of an option that counts connections.
 const maxPoolSize = 10000
 
-// ignoredOptions are options of go-redis that Configure and Connector replace.
+// ignoredOptions are options of go-redis that Configure and Connector replace, or leave without effect.
 var ignoredOptions = []string{
 	"dial_timeout", "read_timeout", "write_timeout", "pool_timeout", "max_retries", "min_retry_backoff", "max_retry_backoff",
-	"min_idle_conns", "protocol",
+	"min_idle_conns", "protocol", "dialer_retries", "dialer_retry_timeout", "context_timeout_enabled", "disable_identity",
+	"identity_suffix",
 }
 
 // setOptions reads the query, whose options are those of go-redis.
