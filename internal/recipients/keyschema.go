@@ -34,6 +34,16 @@ var (
 		Doc:   "token → what an unsubscribe has changed, as JSON; after a `2` for a schedule",
 		Shows: keyschema.Each("undoableUnsubscribes", showUndo),
 	})
+	undoneFamily = keyschema.Declare(keyschema.Family{
+		Name: "user:{id}:undone1", Type: keyschema.List, Ends: keyschema.AfterTime, Life: undoneLife,
+		Doc:   "the latest tokens with which an unsubscribe was undone",
+		Shows: keyschema.Nothing("it holds only used tokens"),
+	})
+	unsubscribeLockFamily = keyschema.Declare(keyschema.Family{
+		Name: "user:{id}:unsubscribes1:lock", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Doc:   "exists while a node acts on an unsubscribe link, or resubscribes the user; 6 s, more with a long `HERALD_REDIS_TIMEOUT`",
+		Shows: keyschema.Nothing("it is a lock"),
+	})
 	// MutesFamily is a sorted set whose members are formatted by MuteMember.
 	MutesFamily = keyschema.Declare(keyschema.Family{
 		Name: "user:{id}:mutes", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Exported: true, Repaired: true,

@@ -46,6 +46,9 @@ var errUnsubscribedAgain = errors.New("the user has unsubscribed again in the me
 // remain. It works when Redis is full. It fails with ErrNeedsConsent, or with redisx.ErrUnavailable, after which a
 // retry completes the work.
 func (s *Store) Resubscribe(ctx context.Context, userID string, r Resubscription) (ended, left []Unsubscribe, _ error) {
+	unlock := s.lockUnsubscribes(ctx, userID)
+	defer unlock()
+
 	list, err := s.Unsubscribes(ctx, userID)
 	if err != nil {
 		return nil, nil, err

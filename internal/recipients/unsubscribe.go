@@ -1,17 +1,16 @@
 package recipients
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
@@ -33,15 +32,22 @@ func (c *Catalogue) CanUnsubscribe(kind string) bool {
 	return checkPattern(kind) == nil && !strings.HasSuffix(kind, "*") && !c.Locks(kind, Email)
 }
 
-// undoLife is how long an unsubscribe can be undone.
-const undoLife = 10 * time.Minute
+const (
+	// undoLife is how long an unsubscribe can be undone.
+	undoLife = 10 * time.Minute
 
-// ErrUndo means that a token from UnsubscribeFrom is unknown, already used or expired.
+	// A user's last maxUndone undos are remembered for undoneLife, because a browser may reload a tab days later.
+	maxUndone  = 20
+	undoneLife = 7 * 24 * time.Hour
+)
+
+// ErrUndo means that a token from UnsubscribeFrom is unknown or expired.
 var ErrUndo = errors.New("this unsubscribe cannot be undone any more")
 
 // undoRecord stores what an unsubscribe has changed, so that it can be undone.
 type undoRecord struct {
-	Until     int64         `json:"until"` // Unix ms
+	Until     int64         `json:"until"`            // Unix ms
+	Choice    string        `json:"choice,omitempty"` // equal for requests that ask for the same change
 	Muted     notify.Thing  `json:"muted,omitzero"`
 	Documents switchChanges `json:"documents,omitempty"`
 
@@ -67,21 +73,28 @@ type emailChange struct {
 const scheduleUndoVersion = "2"
 
 // UnsubscribeFrom stops the emails of a scope, and works when Redis is full. from lists the kinds in the email whose
-// link was used. The returned token is for Undo; it is "" if nothing has changed, or if Redis could not store the
-// token.
+// link was used. The returned token is for Undo. A repeated call returns the first call's token while that can be used.
+// Otherwise the token is "" if nothing has changed, or if Redis could not store it.
 //
 // UnsubscribeFrom fails with a *notify.FieldError if muting a resource would exceed MaxMutes. It also does so if the
 // preferences would get too large, because unsubscribing from an entry of the kinds file stores an exemption for each
 // narrower entry.
 func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope UnsubscribeScope, from ...string) (token string, err error) {
-	var u undoRecord
+	unlock := s.lockUnsubscribes(ctx, userID)
+	defer unlock()
+
+	u := undoRecord{Choice: fmt.Sprintf("stop %q", []string{scope.Workspace, scope.Kind, scope.Resource.Workspace, scope.Resource.About})}
 	if scope.Resource.About != "" {
-		u, err = s.muteUndoably(ctx, userID, scope.Resource)
+		u.Muted, err = s.muteIfNew(ctx, userID, scope.Resource)
 	} else {
 		u.Documents, err = s.unsubscribe(ctx, userID, scope, ByLink, from...)
 	}
-	if err != nil || (u.Muted.About == "" && len(u.Documents) == 0) {
+	if err != nil {
 		return "", err
+	}
+
+	if u.Muted.About == "" && len(u.Documents) == 0 {
+		return s.earlierToken(ctx, userID, u.Choice)
 	}
 
 	if len(u.Documents) > 0 {
@@ -94,14 +107,27 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Unsubs
 	return s.storeUndo(ctx, userID, "", u), nil
 }
 
+// lockUnsubscribes makes the requests of a double click, of two tabs or of two operators take turns. Otherwise the
+// second could find the first one's change, but not yet its undoRecord. If the lock cannot be taken, the caller goes
+// ahead without it, because unsubscribing must also work when Redis is full.
+func (s *Store) lockUnsubscribes(ctx context.Context, userID string) (unlock func()) {
+	_, unlock, _ = redisx.Lock(ctx, s.rdb, unsubscribeLockFamily.Of(s.Keys.Keyspace, userID), s.budget)
+
+	return unlock
+}
+
 // ErrNotLess means that SendDaily has changed nothing, because a daily schedule would not mean less email.
 var ErrNotLess = errors.New("one email a day would not be less")
 
 // SendDaily gives the kinds in an email a daily schedule. It skips kinds that are locked, are turned off, or already
 // come less often. With wholeEntries, the schedule covers each kind's whole entry in the kinds file. SendDaily turns no
 // channel on or off. Like UnsubscribeFrom, it works when Redis is full, and returns a token for Undo. It fails with
-// ErrNotLess, or with a *notify.FieldError if the preferences would get too large.
+// a *notify.FieldError if the preferences would get too large, or with ErrNotLess. With ErrNotLess, it also returns the
+// token of the call that this one repeats, if any.
 func (s *Store) SendDaily(ctx context.Context, userID string, m SentEmail, wholeEntries bool) (token string, err error) {
+	unlock := s.lockUnsubscribes(ctx, userID)
+	defer unlock()
+
 	c, err := s.choiceFor(ctx, userID, m)
 	if err != nil {
 		return "", err
@@ -126,13 +152,19 @@ func (s *Store) SendDaily(ctx context.Context, userID string, m SentEmail, whole
 	}
 
 	workspace := m.scheduledIn()
+	choice := fmt.Sprintf("daily %q %q %t", workspace, m.Kinds, wholeEntries)
 
 	err = s.updateIn(ctx, userID, workspace, optingOut, apply)
+	if errors.Is(err, ErrNotLess) {
+		token, err = s.earlierToken(ctx, userID, choice)
+
+		return token, cmp.Or(err, ErrNotLess)
+	}
 	if err != nil {
 		return "", err
 	}
 
-	return s.storeUndo(ctx, userID, scheduleUndoVersion, undoRecord{Documents: switchChanges{workspace: change}}), nil
+	return s.storeUndo(ctx, userID, scheduleUndoVersion, undoRecord{Choice: choice, Documents: switchChanges{workspace: change}}), nil
 }
 
 // updateIn changes a workspace's document, or the general one if workspace is "".
@@ -146,13 +178,14 @@ func (s *Store) updateIn(ctx context.Context, userID, workspace string, why purp
 	return err
 }
 
-func (s *Store) muteUndoably(ctx context.Context, userID string, resource notify.Thing) (undoRecord, error) {
+// muteIfNew mutes a resource and returns it. It returns the zero value if the resource was already muted.
+func (s *Store) muteIfNew(ctx context.Context, userID string, resource notify.Thing) (notify.Thing, error) {
 	already, err := s.MutesAmong(ctx, userID, []notify.Thing{resource})
 	if err != nil || len(already) > 0 {
-		return undoRecord{}, err
+		return notify.Thing{}, err
 	}
 
-	return undoRecord{Muted: resource}, s.SetMute(ctx, userID, resource, true)
+	return resource, s.SetMute(ctx, userID, resource, true)
 }
 
 // emailSwitch returns a pattern's own email switch, or nil if it has none.
@@ -247,13 +280,33 @@ func (s *Store) storeUndo(ctx context.Context, userID, version string, u undoRec
 	return token
 }
 
-// Undo reverts the call of UnsubscribeFrom or SendDaily that returned the token. Each token works once. Undo fails with
-// ErrUndo, or with redisx.ErrUnavailable, after which it is safe to retry.
+// earlierToken returns the newest token that can still undo a choice, or "".
+func (s *Store) earlierToken(ctx context.Context, userID, choice string) (newest string, _ error) {
+	records, _, err := s.readUndos(ctx, userID)
+
+	for token, u := range records {
+		if u.Choice == choice && u.Until > records[newest].Until {
+			newest = token
+		}
+	}
+
+	return newest, err
+}
+
+// Undo reverts the call of UnsubscribeFrom or SendDaily that returned the token. Repeating it succeeds, and changes
+// nothing. Undo fails with ErrUndo, or with redisx.ErrUnavailable, after which it is safe to retry.
 func (s *Store) Undo(ctx context.Context, userID, token string) error {
-	key := undoFamily.Of(s.Keys.Keyspace, userID)
-	u, err := s.readUndo(ctx, key, token)
-	if err != nil {
+	unlock := s.lockUnsubscribes(ctx, userID)
+	defer unlock()
+
+	records, undone, err := s.readUndos(ctx, userID)
+	if err != nil || slices.Contains(undone, token) {
 		return err
+	}
+
+	u, found := records[token]
+	if !found {
+		return ErrUndo
 	}
 
 	if u.Muted.About != "" {
@@ -274,10 +327,25 @@ func (s *Store) Undo(ctx context.Context, userID, token string) error {
 		}
 	}
 
+	return s.markUndone(ctx, userID, token)
+}
+
+func (s *Store) markUndone(ctx context.Context, userID, token string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	err = s.rdb.HDel(ctx, key, token).Err()
+	key := undoneFamily.Of(s.Keys.Keyspace, userID)
+
+	// Ignore the error, because undoing must also work when Redis is full. Only a repeated undo needs this list.
+	_, _ = redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
+		p.RPush(ctx, key, token)
+		p.LTrim(ctx, key, -maxUndone, -1)
+		redisx.Renew(ctx, p, key, undoneLife)
+
+		return nil
+	})
+
+	err := s.rdb.HDel(ctx, undoFamily.Of(s.Keys.Keyspace, userID), token).Err()
 
 	return redisx.Wrap("undo an unsubscribe", err)
 }
@@ -306,24 +374,29 @@ func (s *Store) respectLaterUnsubscribes(ctx context.Context, userID string, u u
 	return nil
 }
 
-func (s *Store) readUndo(ctx context.Context, key, token string) (u undoRecord, _ error) {
+// readUndos returns the user's records that have not expired, by token, and the tokens that were used recently.
+func (s *Store) readUndos(ctx context.Context, userID string) (records map[string]undoRecord, undone []string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	now, err := s.rdb.Time(ctx).Result()
+	now := s.rdb.Time(ctx)
+	stored := s.rdb.HGetAll(ctx, undoFamily.Of(s.Keys.Keyspace, userID))
+	used := s.rdb.LRange(ctx, undoneFamily.Of(s.Keys.Keyspace, userID), 0, -1)
+
+	err := cmp.Or(now.Err(), stored.Err(), used.Err())
 	if err != nil {
-		return u, redisx.Unavailable("undo an unsubscribe", err)
+		return nil, nil, redisx.Unavailable("read what can be undone", err)
 	}
 
-	text, err := s.rdb.HGet(ctx, key, token).Bytes()
-	if err != nil && !errors.Is(err, redis.Nil) {
-		return u, redisx.Unavailable("undo an unsubscribe", err)
+	records = map[string]undoRecord{}
+	for token, text := range stored.Val() {
+		var u undoRecord
+
+		err = json.Unmarshal([]byte(strings.TrimPrefix(text, scheduleUndoVersion)), &u)
+		if err == nil && now.Val().UnixMilli() <= u.Until {
+			records[token] = u
+		}
 	}
 
-	text = bytes.TrimPrefix(text, []byte(scheduleUndoVersion))
-	if json.Unmarshal(text, &u) != nil || now.UnixMilli() > u.Until {
-		return u, ErrUndo
-	}
-
-	return u, nil
+	return records, used.Val(), nil
 }

@@ -50,6 +50,12 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 		p.do(chromedp.KeyEvent(strings.Repeat(kb.Tab, tabs) + kb.Enter))
 		p.await(result, fmt.Sprintf(`document.readyState === "complete" && document.body.textContent.includes(%q)`, result))
 	}
+	reload := func(p *tab) {
+		t.Helper()
+		p.run(`window.name = document.body.innerHTML; window.isOld = true`)
+		p.do(chromedp.Reload())
+		p.await("the same page", `!window.isOld && document.readyState === "complete" && document.body.innerHTML === window.name`)
+	}
 
 	speak("en")
 	call("PUT", "/workspaces/acme", `{"name":"Acme Inc.","accent":"#c2410c","logoUrl":"`+g.URL+`/assets/avatar.svg","appUrl":"https://acme.example"}`)
@@ -74,7 +80,9 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 		press(p, i+1, c.done)
 		p.await("a mute's heading", fmt.Sprintf(`(document.title === "This item is muted") === %t`, c.name == "mute"))
 		check(p, "after-"+c.name)
+		reload(p)
 		press(p, 1, c.undone)
+		reload(p)
 	}
 	check(p, "undone")
 

@@ -120,7 +120,7 @@ func TestUnsubscribePageOffersNarrowerScopes(t *testing.T) {
 			s.has(anasGeneral, general)
 		}
 
-		s.expect(s.post(link, s.undo(link, page)), 400, "time to undo has passed")
+		s.expect(s.post(link, s.undo(link, page)), 200, "The change is undone")
 		s.has(anasGeneral, general)
 		s.has(anasAcme, inAcme)
 		s.call("GET", mutes, "", `"mutes":[]`)

@@ -1,7 +1,6 @@
 package messaging_test
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -147,8 +146,8 @@ func TestUndoRestoresOnlyItsOwnChange(t *testing.T) {
 			if body := s.call("GET", anasAcme, ""); err != nil || strings.Contains(body, "true") {
 				s.t.Fatal(scope, body, err)
 			}
-			if again, _ := store.UnsubscribeFrom(ctx, "ana", scope); again != "" {
-				s.t.Errorf("%+v: repeating the link gives a token", scope)
+			if again, _ := store.UnsubscribeFrom(ctx, "ana", scope); again != token {
+				s.t.Errorf("%+v: repeating the link gives another token", scope)
 			}
 
 			s.call("PATCH", anasGeneral, `{"muted":["other"]}`)
@@ -158,7 +157,7 @@ func TestUndoRestoresOnlyItsOwnChange(t *testing.T) {
 			s.has(anasGeneral, `{"muted":["other"],`+general[1:])
 			s.has(anasAcme, inAcme)
 
-			if err := store.Undo(ctx, "ana", token); !errors.Is(err, recipients.ErrUndo) {
+			if err := store.Undo(ctx, "ana", token); err != nil {
 				s.t.Errorf("a second undo: %v", err)
 			}
 		}

@@ -81,7 +81,7 @@ var readerScenes = []scene{
 				p.submit("undo "+choice, link, "undo="+undo[choice])
 			}
 			state("after the undo")
-			p.submit("undo twice", link, "undo="+undo["only=kind"])
+			p.submit("undo with an unknown token", link, "undo=UNKNOWN")
 
 			var offered []string
 			for _, m := range offeredChoice.FindAllStringSubmatch(p.send("GET "+link, "").Body, -1) {

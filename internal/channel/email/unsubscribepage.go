@@ -282,6 +282,21 @@ func (v UnsubscribeView) facts(w *Words) (facts []option) {
 	return facts
 }
 
+// namesUndone reports whether the page may say that the emails of the undone choice will resume. Another setting may
+// still stop them, or the user may have made the same choice again before reloading the page.
+func (v UnsubscribeView) namesUndone() bool {
+	switch {
+	case !v.KnowsUndone:
+		return false
+	case v.Stopped == OnlyResource:
+		return !slices.Contains(v.Already, OnlyResource)
+	case v.Stopped.isSchedule() && slices.Contains(v.Already, Daily):
+		return false
+	default:
+		return !v.Off && !v.unsubscribed()
+	}
+}
+
 func (v UnsubscribeView) heading(w *Words) string {
 	p := w.Page
 
@@ -318,15 +333,11 @@ var page = template.Must(
 func UnsubscribePage(v UnsubscribeView) (string, error) {
 	w := cmp.Or(v.Template, standard).languages.closest(v.Locale)
 
-	// Another setting may still stop this email after an undo. The page must then not say that the email will resume.
-	stillOff := v.Off || v.unsubscribed()
-	namesUndone := v.KnowsUndone && (v.Stopped == OnlyResource || !stillOff)
-
 	var html strings.Builder
 	err := page.Execute(&html, map[string]any{
 		"View": v, "Words": w, "Page": w.Page, "Heading": v.heading(w), "Colors": v.Brand.palette(),
 		"Menu": v.menu(w), "Entries": strings.Join(v.Entries, " "), "Facts": v.facts(w), "Stopped": v.option(v.Stopped, w),
-		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": namesUndone, "CanRetry": v.Retry != nil,
+		"Unsubscribes": v.Stopped.unsubscribes(), "NamesUndone": v.namesUndone(), "CanRetry": v.Retry != nil,
 		"SentTo": w.Page.sentence(w.Page.SentTo, v.Address), "StaysInApp": !v.EmailOnly && (v.Main != OnlyResource || v.Step == Done),
 		"SettingsURL": settingsURL(v.AppURL), "Settings": w.Email.Settings,
 	})

@@ -260,7 +260,7 @@ func (a unsubscribeAPI) stop(ctx context.Context, link email.Link, choice email.
 }
 
 // sendDaily changes the user's preferences, so that future emails like m go into a daily digest. If such emails already
-// go there, sendDaily succeeds without an undo token, so that reloading the page shows the same result.
+// go there, sendDaily succeeds too, so that reloading the page shows the same result.
 func (a unsubscribeAPI) sendDaily(ctx context.Context, userID string, m recipients.SentEmail, wholeEntries bool) (undoToken string, _ error) {
 	token, err := a.Store.SendDaily(ctx, userID, m, wholeEntries)
 	if !errors.Is(err, recipients.ErrNotLess) {
@@ -272,7 +272,7 @@ func (a unsubscribeAPI) sendDaily(ctx context.Context, userID string, m recipien
 		return "", errNotOffered
 	}
 
-	return "", err
+	return token, err
 }
 
 // unsubscribePage renders the view, or the screen that explains the failure.

@@ -29,7 +29,7 @@ func (s *Store) addressKey(hash string) string { return addressFamily.Key(s.keys
 // handled event (see notes.go). It expires noteTTL after the last note.
 func (s *Store) notesKey(userID string) string { return notesFamily.Of(s.keys, userID) }
 
-// lockKey returns the key that exists while a node acts on a user's events. It expires after lockTTL.
+// lockKey returns the key that exists while a node acts on a user's events.
 func (s *Store) lockKey(userID string) string { return lockFamily.Of(s.keys, userID) }
 
 // strikeKey returns the key that holds a user's first inconclusive bounce (see strike.go). It expires after strikeTTL.
