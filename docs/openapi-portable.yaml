@@ -9343,6 +9343,12 @@ components:
             - It hasn't been discarded.
           type: boolean
         discarded: {const: true, description: Present if a discard covers the period in `burst`., type: boolean}
+        discards:
+          description: |
+            The periods of the discards that apply to this source, in the order in which they
+            begin. They may overlap. Discards that ended before `course` begins are left out.
+          type: array
+          items: {$ref: '#/components/schemas/FlowSpan'}
         locked: {const: true, description: Present if this kind's email is locked., type: boolean}
     FlowSpan:
       description: A period of a source's activity.
@@ -9352,11 +9358,11 @@ components:
         from:
           type: integer
           format: int64
-          description: When the first notification of the period was sent, in Unix milliseconds.
+          description: The period's first millisecond, in Unix time.
         to:
           type: integer
           format: int64
-          description: When the last notification of the period was sent, in Unix milliseconds.
+          description: The period's last millisecond, in Unix time.
         count:
           type: integer
           format: int64

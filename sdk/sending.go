@@ -46,16 +46,19 @@ type RecentFlow struct {
 	// Whether [Client.DiscardMessages] has covered that period.
 	Discarded bool `json:"discarded,omitzero"`
 
+	// The periods that recent discards cover, earliest first. They may overlap.
+	Discards []FlowSpan `json:"discards,omitzero"`
+
 	// Whether the kind's email is locked. To discard locked email, you must name its kind.
 	Locked bool `json:"locked,omitzero"`
 }
 
 // FlowSpan is a period in the activity of one source.
 type FlowSpan struct {
-	// The time of the period's first notification, in Unix milliseconds.
+	// The period's first millisecond, in Unix time.
 	From int64 `json:"from"`
 
-	// The time of the period's last notification, in Unix milliseconds.
+	// The period's last millisecond, in Unix time.
 	To int64 `json:"to"`
 
 	// The number of recipients.

@@ -35,8 +35,3 @@ export function progress(level, text) {
 }
 
 $('cancel').onclick = dismiss;
-
-// The dialog may open under the pointer, so the second click of a double click must not agree.
-$('proceed').onclick = (event) => {
-  if (event.detail > 1) event.preventDefault();
-};

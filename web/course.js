@@ -3,7 +3,7 @@ import { element, moment, plural } from './format.js';
 
 /**
  * @typedef {{from: number, to: number, count: number}} Span times are Unix ms
- * @typedef {{count: number, course: Span[], burst: Span, surge?: boolean}} Recent
+ * @typedef {{count: number, course: Span[], burst: Span, discards?: Span[], surge?: boolean}} Recent
  */
 
 const minute = 60_000;

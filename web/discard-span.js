@@ -1,5 +1,4 @@
 // The part of the Discard dialog in which the operator chooses the time.
-import { countBetween } from './course.js';
 import { element, zone } from './format.js';
 
 /** @typedef {import('./flows.js').Flow} Flow */
@@ -34,7 +33,7 @@ function timeField(id, text, proposed) {
 }
 
 /**
- * spanChooser returns the fields, and functions for the chosen span and for about how many messages it has.
+ * spanChooser returns the fields, and a function for the chosen span.
  * @param {Flow} flow
  */
 export function spanChooser(flow) {
@@ -51,16 +50,8 @@ export function spanChooser(flow) {
 
   const span = () => (all.checked ? {} : { since: since.value(), before: before.value() });
 
-  function count() {
-    const { since: from = 0, before: to = Infinity } = span();
-    const isCounted = flow.recent && (flow.since ?? Infinity) >= flow.recent.course[0].from;
-    const published = Math.round(countBetween(flow.recent?.course ?? [], from, to));
-
-    return isCounted ? published : Math.max(published, flow.total);
-  }
-
   const node = element('div', { className: 'span' }, since.label, before.label,
     element('label', { className: 'all' }, all, 'Discard everything from this source instead, including older messages that wait for a daily or weekly digest.'));
 
-  return { node, span, count };
+  return { node, span };
 }

@@ -1,5 +1,6 @@
 // The header of all admin pages, and the API key in it. The key is entered once for a tab and kept in
 // sessionStorage. It travels in a header of its own, because a login proxy may use Authorization.
+import './doubleclick.js';
 import { element, pasted, setChannelLabels } from './format.js';
 
 const base = new URL('./', location.origin + location.pathname); // fetch rejects a page's URL that has a proxy's login

@@ -7,7 +7,7 @@ import { $, channelName, channelOrder, span } from './format.js';
 import { hasKey, may, onKey } from './key.js';
 import { load } from './load.js';
 import { report } from './nodes.js';
-import { discard, offerResume, pause, resume } from './sending.js';
+import { discard, offerResume, pause, resume, showInDialog } from './sending.js';
 
 /**
  * @typedef {import('./flows.js').Queue} Queue
@@ -99,6 +99,7 @@ function show({ paused: isPaused = paused, notDue, channels, recent: counted = [
   $('not-due').textContent = notDueText(notDue ?? withoutFlows?.notDue);
   $('backlog-cause').textContent = cause();
   showFlows(queues, recent, (flow) => act(() => discardAndOfferResume(flow)));
+  showInDialog(flowsOf(queues, recent));
   $('queues-note').textContent = note(problem);
   report('queues', problems());
 }
@@ -129,7 +130,7 @@ async function discardAndOfferResume(flow) {
   if (!await discard(flow)) return;
 
   await refresh();
-  if (paused) await offerResume(flow, flowsOf(queues));
+  if (paused) await offerResume(flow, () => paused);
 }
 
 /**

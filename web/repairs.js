@@ -18,6 +18,7 @@ import { kindLabel } from './timeline.js';
 
 const maxMissed = 20; // in each list of a Plan
 const pollDelays = [1000, 2000, 4000, 8000]; // in milliseconds, for resent emails that are still queued
+const nothingEnded = 'Nothing was changed: this user is no longer unsubscribed.';
 
 /** @type {Record<string, string>} */
 const origins = {
@@ -57,7 +58,7 @@ function describe(u, { workspace, kind, at, how }) {
 async function resubscribe(u, call) {
   const { ends, needsConsent } = /** @type {Plan} */ (await call('repairs.json')).resubscribe;
   if (u.userId !== user?.userId) return '';
-  if (!ends.length) return 'Nothing was changed: this user is no longer unsubscribed.';
+  if (!ends.length) return nothingEnded;
 
   const consent = checkbox('user-asked', true, 'The user has asked to get these emails again. Without that, you must not undo a spam report or an unsubscribe of unknown origin.');
   const agreed = await confirm(`Turn email back on for ${u.contact?.email ?? u.userId}?`, 'Turn email back on', [
@@ -68,7 +69,13 @@ async function resubscribe(u, call) {
   ]);
   if (!agreed) return '';
 
+  // Somebody else may have ended these meanwhile, and the user may then have unsubscribed again.
+  const latest = /** @type {Plan} */ (await call('repairs.json')).resubscribe.ends;
+  if (latest.length && JSON.stringify(latest) !== JSON.stringify(ends)) throw new Error('the user’s unsubscribes have changed since you saw them');
+
   const { ended } = await call('resubscribe.json', { userAsked: consent.input.checked });
+  if (!ended.length) return nothingEnded;
+
   return `${plural(ended.length, 'unsubscribe')} ${ended.length === 1 ? 'has' : 'have'} ended, so email is back on.`;
 }
 

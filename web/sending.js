@@ -1,18 +1,51 @@
 // What the dashboard's buttons do to sending: pause, resume and discard. Each action says how it went.
-import { confirm, progress } from './confirm.js';
+import { confirm, dismiss, progress } from './confirm.js';
+import { countBetween } from './course.js';
 import { spanChooser } from './discard-span.js';
 import { flowName } from './flows.js';
-import { $, channelName, element, plural } from './format.js';
+import { $, channelName, element, fill, plural } from './format.js';
 import { load } from './load.js';
+import { remainder } from './remainder.js';
 
 /** @typedef {import('./flows.js').Flow} Flow */
 
 const namedFlows = 5; // in the question whether to resume
 
+/** @type {Flow[]} as last read */
+let flows = [];
+/** @type {(() => void) | undefined} updates the open dialog */
+let redraw;
+
+/**
+ * showInDialog keeps the open dialog current, because the flood may go on, and another operator may act.
+ * @param {Flow[]} latest
+ */
+export function showInDialog(latest) {
+  flows = latest;
+  redraw?.();
+}
+
+/**
+ * confirmLive is like confirm, and calls draw at once and after each poll.
+ * @param {() => void} draw @param {Parameters<typeof confirm>} dialog
+ */
+async function confirmLive(draw, ...dialog) {
+  const agreed = confirm(...dialog);
+  redraw = draw;
+  draw();
+
+  await agreed;
+  redraw = undefined;
+  return agreed;
+}
+
+/** @param {Flow} flow */
+const current = (flow) => flows.find(({ id }) => id === flow.id) ?? { ...flow, total: 0, waiting: new Map() };
+
 /** @param {(Node | string)[]} content */
 const paragraph = (...content) => element('p', {}, ...content);
 
-/** @param {Flow} flow */
+/** @param {{waiting: Map<string, number>}} flow */
 const counts = ({ waiting }) => [...waiting].map(([channel, n]) => `${channelName(channel)} ${n.toLocaleString()}`).join(', ');
 
 /**
@@ -44,13 +77,30 @@ export async function resume(done = '') {
   else progress('ok', `${done} Sending has resumed.`);
 }
 
-/** @param {Flow} flow @param {Node} chooser */
-function discardPlan(flow, chooser) {
+/** @param {ReturnType<typeof remainder>} left */
+function remainderText(left) {
+  const queued = left.total
+    ? `About ${plural(left.total, 'queued message')} from this source will still go out (${counts(left)}).`
+    : 'No queued message from this source will go out.';
+  const unqueued = ` Up to ${plural(left.unqueued, 'other message')} from the last 24 hours will go out if not yet due or waiting in a digest.`;
+
+  return [element('b', {}, queued), left.unqueued ? unqueued : ''];
+}
+
+/** @param {Flow} flow @param {number} since @param {number} before */
+function discardQuestion(flow, since, before) {
+  if (!since) return 'Discard all messages from this source?';
+
+  const isCounted = flow.recent && (flow.since ?? Infinity) >= flow.recent.course[0].from;
+  const published = Math.round(countBetween(flow.recent?.course ?? [], since, before));
+  return `Discard about ${plural(isCounted ? published : Math.max(published, flow.total), 'message')}?`;
+}
+
+/** @param {Flow} flow */
+function discardPlan(flow) {
   const locked = element('b', {}, 'This kind’s email is locked, so users cannot turn it off. It is discarded too.');
 
   return [
-    element('p', { className: 'target' }, flowName(flow), element('br'), flow.total ? `Queued: ${counts(flow)}` : ''),
-    chooser,
     paragraph('The unsent emails, push notifications and messages on custom channels from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
     paragraph('Inbox items and webhooks stay, and other sources are not affected.'),
@@ -63,11 +113,22 @@ function discardPlan(flow, chooser) {
  * @param {Flow} flow
  */
 export async function discard(flow) {
-  const { node, span, count } = spanChooser(flow);
-  const question = () => (span().since ? `Discard about ${plural(count(), 'message')}?` : 'Discard all messages from this source?');
-  node.oninput = () => { $('question').textContent = question(); };
+  const { node, span } = spanChooser(flow);
+  const target = element('p', { className: 'target' });
+  const left = element('p', { id: 'remainder' });
 
-  if (!await confirm(question(), 'Discard', discardPlan(flow, node), { irreversible: true })) return false;
+  function draw() {
+    const latest = current(flow);
+    const { since = 0, before = Infinity } = span();
+
+    $('question').textContent = discardQuestion(latest, since, before);
+    fill(target, flowName(flow), element('br'), latest.total ? `Queued: ${counts(latest)}` : '');
+    fill(left, ...remainderText(remainder(latest, { from: since, to: before - 1 })));
+  }
+  node.oninput = draw;
+
+  const agreed = await confirmLive(draw, '', 'Discard', [target, node, left, ...discardPlan(flow)], { irreversible: true });
+  if (!agreed) return false;
 
   const response = await post('discard', { workspace: flow.workspace, kind: flow.kind, ...span() });
   if (!response) return false;
@@ -81,16 +142,35 @@ const discarded = (flow) => `Discarded: ${flowName(flow).textContent}.`;
 
 /**
  * offerResume follows a discard during a pause, so that nobody leaves with everybody's e-mail on hold.
- * @param {Flow} flow the discarded one @param {Flow[]} flows all that are queued
+ * @param {Flow} flow the discarded one @param {() => boolean} isPaused
  */
-export async function offerResume(flow, flows) {
+export async function offerResume(flow, isPaused) {
   progress('wait', `${discarded(flow)} Sending is still paused for everybody, so resume it when you are done.`);
 
-  const others = flows.filter((other) => other.id !== flow.id && other.total && !other.discarded).slice(0, namedFlows);
-  const items = others.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`));
-  const agreed = await confirm('Discarded. Resume sending now?', 'Resume sending', [
+  const left = element('p', { id: 'remainder' });
+  const largest = element('div');
+
+  function draw() {
+    if (!isPaused()) {
+      dismiss();
+      progress('ok', `${discarded(flow)} Somebody else has resumed sending.`);
+    }
+
+    const others = flows.filter(({ id }) => id !== flow.id).map((other) => ({ ...other, ...remainder(other) }));
+    const named = others.filter(({ total }) => total).sort((a, b) => b.total - a.total).slice(0, namedFlows);
+    const list = element('ul', { tabIndex: 0 }, ...named.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`)));
+
+    const own = remainder(current(flow));
+    fill(left, ...(own.total ? [flowName(flow), element('br')] : []), ...remainderText(own));
+    if (list.textContent !== largest.lastChild?.textContent) { // otherwise the list would lose the focus at each poll
+      fill(largest, ...(named.length ? [paragraph('The largest other sources that will then go out:'), list] : []));
+    }
+  }
+
+  const agreed = await confirmLive(draw, 'Discarded. Resume sending now?', 'Resume sending', [
     paragraph('Sending is still paused, so nobody gets an email, a push notification or a message on a custom channel until you resume.'),
-    ...(items.length ? [paragraph('The largest sources that will then go out:'), element('ul', { tabIndex: 0 }, ...items)] : []),
+    left,
+    largest,
   ], { refusal: 'Stay paused' });
 
   if (agreed) await resume(discarded(flow));

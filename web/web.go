@@ -23,7 +23,7 @@ import (
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
 //go:embed email.html email.css comment.html
-//go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js course.js discard-span.js
+//go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js course.js discard-span.js remainder.js doubleclick.js
 //go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
 
@@ -51,7 +51,7 @@ func ClientAssets() (names []string) {
 var dashboardAssets = load("brand.css", "dashboard.css", "dashboard.js", "format.js", "nodes.js", "channels.js", "jobs.js", "key.js", "load.js", "storage.js",
 	"confirm.js", "repairs.js", "search.js",
 	"user.css", "user.js", "timeline.js", "profile.js", "failures.css", "failures.js", "failurerows.js", "favicon.svg",
-	"kinds.css", "kinds.js", "queues.css", "queues.js", "flows.js", "sending.js", "course.js", "discard-span.js",
+	"kinds.css", "kinds.js", "queues.css", "queues.js", "flows.js", "sending.js", "course.js", "discard-span.js", "remainder.js", "doubleclick.js",
 	"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css")
 
 var dashboard, user, failures = mustRead("dashboard.html"), mustRead("user.html"), mustRead("failures.html")

@@ -100,6 +100,7 @@ func TestDashboardEndsAFlood(t *testing.T) {
 	p.press("proceed")
 
 	p.awaitShown("question", "Resume sending now?")
+	p.awaitShown("remainder", "No queued message from this source will go out.")
 	p.await("only the other flows", `!`+textOf("plan")+`.includes(`+jsonText(flood)+`) && `+textOf("plan")+`.includes(`+jsonText(neighbor)+`)`)
 	p.press("cancel")
 	p.awaitShown("progress", "still paused")
@@ -156,6 +157,7 @@ func TestDashboardEndsAFloodBeforeItIsDue(t *testing.T) {
 	p.awaitShown("question", "Discard about 600 messages?")
 	p.await("a red button for the spike", `getComputedStyle(proceed).backgroundColor === getComputedStyle(`+flowRow(flood)+`.querySelector("button")).color`)
 	p.awaitShown("plan", "digests")
+	p.awaitShown("remainder", "Up to 30 other messages")
 	p.lookAtAdmin("discard", "dark", 360)
 	p.press("proceed")
 	p.await("the end of the warning", `!`+textOf("verdict")+`.includes("flood")`)
@@ -165,5 +167,100 @@ func TestDashboardEndsAFloodBeforeItIsDue(t *testing.T) {
 
 	if mail := mock.Messages()[0]; !strings.Contains(mail, "Real") || strings.Contains(mail, "Unwanted") {
 		t.Error(mail)
+	}
+}
+
+// These scripts take an admin page offline, and back.
+const (
+	failFetches    = `window.realFetch = fetch; window.fetch = () => Promise.reject(new TypeError("Failed to fetch")); void 0`
+	restoreFetches = `window.fetch = realFetch; void 0`
+)
+
+// secondClick sends an element what the browser sends for the second click of a double click.
+func (p *tab) secondClick(id string) {
+	p.t.Helper()
+	p.run(`document.getElementById(` + jsonText(id) + `).dispatchEvent(new MouseEvent("click", {detail: 2, bubbles: true, cancelable: true}))`)
+}
+
+func TestDashboardSaysWhatADiscardLeaves(t *testing.T) {
+	t.Parallel()
+	const flood = "workspace “acme”, kind “comment”"
+
+	server, clock := redistest.StartWithClock(t)
+	clock.Set(-time.Minute)
+
+	mock := mailtest.StartMock(t, mailtest.MockOptions{})
+	g := gatewaytest.Start(t, gatewaytest.Settings(server.URL(), patientWithRedis, "HERALD_SMTP_URL=smtp://"+mock.Addr,
+		"HERALD_EMAIL_FROM=notify@example.com")...)
+	responds(t, g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`), 200, "")
+	responds(t, g.Backend("POST", "/sending/pause", ""), 200, "")
+
+	publish := func(n int) {
+		one := `{"userId":"ana","workspace":"acme","kind":"comment","message":"Flood",` + emailFallback + `}`
+		responds(t, g.Backend("POST", "/notify/batch", `{"notifications":[`+strings.Repeat(one+",", n-1)+one+`]}`), 200, "")
+	}
+
+	publish(100)
+	clock.Set(0)
+	secondWave := time.Now().Add(-time.Second).UnixMilli()
+	for range 6 {
+		publish(100)
+	}
+
+	p := startBrowser(t, g).openFocused(g.AdminURL + "/")
+	p.submit("key", gatewaytest.Key)
+	p.awaitFlows("comment · acme: 700")
+
+	openDiscard := func() { p.run(flowRow(flood) + `.querySelector("button").click()`) }
+	openDiscard()
+	p.awaitShown("question", "Discard about 700 messages?")
+	p.awaitShown("remainder", "No queued message from this source will go out.")
+
+	for _, id := range []string{"discard-all", "cancel", "proceed", "key-button"} {
+		p.secondClick(id)
+	}
+	p.await("an unchanged dialog", `document.getElementById("confirm").open && !document.getElementById("discard-all").checked`)
+
+	p.run(fmt.Sprintf(`{
+		const field = document.getElementById("discard-since");
+		field.valueAsNumber = %d - new Date().getTimezoneOffset() * 60_000;
+		field.dispatchEvent(new Event("input", {bubbles: true}));
+	}; void 0`, secondWave/1000*1000))
+	p.awaitShown("question", "Discard about 600 messages?")
+	p.awaitShown("remainder", "About 100 queued messages from this source will still go out")
+	p.lookAtAdmin("discard-remainder", "light", 1280)
+	p.press("proceed")
+
+	p.awaitShown("question", "Resume sending now?")
+	p.awaitShown("remainder", "About 100 queued messages from this source will still go out")
+	publish(5)
+	p.awaitShown("remainder", "About 105 queued messages")
+	p.lookAtAdmin("resume-remainder", "dark", 360)
+	p.press("cancel")
+	p.await("the end of the action", `document.getElementById("queues-section").ariaBusy === "false"`)
+
+	p.run(failFetches)
+	p.press("resume")
+	p.awaitShown("progress", "The request to resume was not confirmed")
+	p.await("the end of the action", `document.getElementById("queues-section").ariaBusy === "false"`)
+	openDiscard()
+	p.press("proceed")
+	p.awaitShown("progress", "The request to discard was not confirmed")
+	p.run(restoreFetches)
+	p.await("the source's history", flowRow(flood)+`.querySelector(".columns") && document.getElementById("queues-section").ariaBusy === "false"`)
+
+	openDiscard()
+	p.run(`document.getElementById("discard-all").click()`)
+	p.awaitShown("remainder", "No queued message from this source will go out.")
+	p.press("proceed")
+	p.awaitShown("question", "Resume sending now?")
+	p.awaitShown("remainder", "No queued message from this source will go out.")
+
+	responds(t, g.Backend("POST", "/sending/resume", ""), 200, "")
+	p.awaitShown("progress", "Somebody else has resumed sending")
+	p.await("no dialog, and an empty queue", `!document.getElementById("confirm").open && `+waitingCell("email")+` === "0"`)
+
+	if n := len(mock.Messages()); n != 0 {
+		t.Errorf("sent %d emails of the flood", n)
 	}
 }

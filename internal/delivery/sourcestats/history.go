@@ -150,10 +150,36 @@ const (
 	riseLookback = 30 * time.Minute
 )
 
+// maxWaveLead is how long before a rise an earlier wave of the same flood may begin.
+const maxWaveLead = 5 * time.Minute
+
 // LatestRise returns the latest sharp rise in the rate within a burst, or the whole burst if it has no such rise. After
 // a quiet day, a burst can include hours of ordinary use that came before a flood. An operator may discard the messages
-// of the returned time range, so the range must leave out those ordinary hours.
+// of the returned time range, so the range must leave out those ordinary hours. It does include the smaller waves with
+// which a flood has begun.
 func (c History) LatestRise(burst Span, now int64) Span {
+	rise := c.sharpRise(burst, now)
+
+	for {
+		earlier := c.between(0, rise.From-1)
+		wave := earlier.sharpRise(earlier.Burst(rise.From), rise.From)
+
+		standsOut := wave.From >= burst.From || wave.Count >= riseCount
+		if wave.Count == 0 || !standsOut || rise.From-wave.From > maxWaveLead.Milliseconds() {
+			return rise
+		}
+
+		rise = c.between(wave.From, rise.To).whole()
+	}
+}
+
+// whole merges all spans into one. c must not be empty.
+func (c History) whole() Span {
+	return Span{From: c[0].From, To: c[len(c)-1].To, Count: c.Since(0)}
+}
+
+// sharpRise is like LatestRise, but returns only the last wave.
+func (c History) sharpRise(burst Span, now int64) Span {
 	within := c.between(burst.From, burst.To)
 	peak := within.peak(now, burst.duration())
 	if peak == burst || peak.Count < riseCount {
@@ -161,8 +187,8 @@ func (c History) LatestRise(burst Span, now int64) Span {
 	}
 
 	if later := within.between(peak.To+1, burst.To); len(later) > 0 {
-		rest := Span{From: later[0].From, To: burst.To, Count: later.Since(0)}
-		if rise := later.LatestRise(rest, now); rise != rest {
+		rest := later.whole()
+		if rise := later.sharpRise(rest, now); rise != rest {
 			return rise
 		}
 	}
@@ -178,7 +204,7 @@ func (c History) LatestRise(burst Span, now int64) Span {
 		}
 	}
 
-	return within.LatestRise(peak, now)
+	return within.sharpRise(peak, now)
 }
 
 // Latest returns the spans after the last gap of more than ten minutes.

@@ -60,6 +60,13 @@ func TestDiscardProposesTheLatestSharpRise(t *testing.T) {
 		"a flood alone":                 {[]phase{flood}, 0},
 		"a loop of batches":             {[]phase{{2 * time.Hour, 12, 500}}, 0},
 		"a flood that slows down":       {[]phase{flood, {30 * time.Minute, 3000, 1}}, 0},
+		"a flood in two waves":          {[]phase{{11 * time.Second, 1, 100}, {time.Second, 6, 100}}, 0},
+		"a small wave first":            {[]phase{{30 * time.Second, 1, 40}, {time.Second, 6, 100}}, 0},
+		"three waves":                   {[]phase{{time.Minute, 1, 100}, {20 * time.Second, 1, 500}, {time.Second, 1, 5000}}, 0},
+		"steady, then two waves":        {[]phase{steady, {11 * time.Second, 1, 100}, {time.Second, 6, 100}}, 1},
+		"steady, then a wave, a flood":  {[]phase{steady, {time.Minute, 1, 200}, {time.Second, 6, 1000}}, 1},
+		"a comment, then a flood":       {[]phase{{3 * time.Minute, 1, 2}, {time.Second, 6, 100}}, 1},
+		"a newsletter, later a flood":   {[]phase{{time.Hour, 1, 100}, {time.Second, 6, 100}}, 1},
 		"a flood that doubles":          {[]phase{{30 * time.Minute, 3000, 1}, {10 * time.Minute, 2000, 1}}, 0},
 	} {
 		var course History

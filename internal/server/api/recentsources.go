@@ -21,6 +21,7 @@ type recentView struct {
 	Burst     sourcestats.Span    `json:"burst"`
 	Spike     bool                `json:"surge,omitempty"`
 	Discarded bool                `json:"discarded,omitempty"`
+	Discards  []sourcestats.Span  `json:"discards,omitempty"`
 	Locked    bool                `json:"locked,omitempty"`
 
 	source sourcestats.Source
@@ -36,6 +37,14 @@ func (d SendingDeps) recent(all sourcestats.Counts, now int64) []recentView {
 
 		view := recentView{Workspace: orNull(source.Workspace), Kind: orNull(source.Kind), Count: history.Since(dayBegan), History: history, source: source}
 		view.Locked = d.Catalogue().Locks(source.Kind, recipients.Email)
+
+		for _, discard := range state.DiscardsOf(source.Labels(), view.Locked) {
+			if discard.Before > history[0].From {
+				count := history.Since(discard.Since) - history.Since(discard.Before)
+				view.Discards = append(view.Discards, sourcestats.Span{From: discard.Since, To: discard.Before - 1, Count: count})
+			}
+		}
+		slices.SortFunc(view.Discards, func(a, b sourcestats.Span) int { return cmp.Compare(a.From, b.From) })
 
 		isDiscarded := func(s sourcestats.Span) bool {
 			return state.Discards(source.Labels(), (s.From+s.To)/2, view.Locked) && state.Discards(source.Labels(), s.To, view.Locked)

@@ -1269,6 +1269,8 @@ class RecentFlow(_RecentFlow, total=False):
     """Whether that period is a spike: recent, unusually large and not discarded."""
     discarded: bool
     """Whether `discard_messages` has covered that period."""
+    discards: list[FlowSpan]
+    """The periods that recent discards cover, earliest first. They may overlap."""
     locked: bool
     """Whether the kind's email is locked. To discard locked email, you must name its kind."""
 

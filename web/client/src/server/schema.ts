@@ -726,15 +726,17 @@ export interface RecentFlow {
   surge?: boolean;
   /** Whether `discardMessages` has covered that period. */
   discarded?: boolean;
+  /** The periods that recent discards cover, earliest first. They may overlap. */
+  discards?: FlowSpan[];
   /** Whether the kind's email is locked. To discard locked email, you must name its kind. */
   locked?: boolean;
 }
 
 /** A period in the activity of one source. */
 export interface FlowSpan {
-  /** The time of the period's first notification, in Unix milliseconds. */
+  /** The period's first millisecond, in Unix time. */
   from: number;
-  /** The time of the period's last notification, in Unix milliseconds. */
+  /** The period's last millisecond, in Unix time. */
   to: number;
   /** The number of recipients. */
   count: number;
