@@ -96,19 +96,24 @@ func TestIntegrationRealtimeExampleLosesNothingWithItsNode(t *testing.T) {
 	p, otherDevice := logIn(), logIn()
 	p.do(chromedp.EmulateViewport(720, 560))
 
-	node, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](textOf("status")+`.at(-1)`))
+	// A second tab shares the first one's connection, whichever node it catches up through.
+	for range 3 {
+		second := p.openAt(url)
+		eventually(t, "the same node in both tabs", func() bool {
+			want, _ := chromedp.Run(p.ctx, chromedp.Evaluate[string](textOf("status")))
+			got, _ := chromedp.Run(second.ctx, chromedp.Evaluate[string](textOf("status")))
+
+			return strings.HasPrefix(got, "Connected to node") && got == want
+		})
+		second.run(`location.href = "about:blank"`)
+	}
+
+	node, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`/node=(\d)/.exec(document.cookie)[1]`))
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	const received = `[...document.querySelectorAll("#received li")].map((e) => e.textContent)`
-
-	// A second tab shares the first one's connection, whichever node it catches up through.
-	for range 3 {
-		second := p.openAt(url)
-		second.await("the same node in a second tab", textOf("status")+` === "Connected to node `+node+`"`)
-		second.run(`location.href = "about:blank"`)
-	}
 
 	p.run(`document.getElementById("send").click(); document.getElementById("send").click()`)
 	p.await("a toast", textOf("toast")+`.endsWith("of 30")`)
