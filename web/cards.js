@@ -1,12 +1,13 @@
 // The cards of the demo's board. Each is a thing that can be opened, commented on and muted. Both workspaces have
 // cards of the same names, which are different things.
 //
-// The demo has no database. A card shows the comments in its user's inbox, and those that this tab has posted.
+// The demo has no database. A card shows the comments in its user's inbox, that user's own in the other one's inbox,
+// and those that this page has posted, which a mute may have kept out of both.
 import {avatarOf, emailPerTask, link} from './scenes.js';
 
 /**
  * @typedef {object} App what the cards work with
- * @property {() => {id: string, loggedIn: boolean, herald: any, other: {id: string}}} user who uses the app
+ * @property {() => {id: string, loggedIn: boolean, herald: any, other: {id: string, loggedIn: boolean, herald: any}}} user who uses the app
  * @property {() => string} workspace the id of the one that the app shows
  * @property {(about: string) => void} view sets the bell's `viewing`
  * @property {(explanation: string, body: object) => Promise<unknown>} publish shows a request, and sends it; rejects if that fails
@@ -31,17 +32,12 @@ function showError(err) {
   $('task-error').textContent = err.message;
 }
 
-/**
- * @param {string} key
- * @returns {Comment[]}
- */
-const postedAt = (key) => JSON.parse(sessionStorage.getItem(key) ?? '[]');
-
 export class Cards {
   #app;
   #cards = [...document.querySelectorAll('.board li')];
   #open = /** @type {Element|undefined} */ (undefined);
   #received = /** @type {Comment[]} */ ([]); // on the open card
+  #posted = /** @type {(Comment & {key: string})[]} */ ([]);
   #loads = 0; // counts requests, so that only the last one's response is shown
   #replies = 0;
   #muted = false; // the open card
@@ -84,8 +80,8 @@ export class Cards {
   /** @param {any} herald the app's new client */
   connect(herald) {
     herald.on('open', () => this.#follow());
-    herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.#load());
-    herald.on('notification', (/** @type {{about?: string}} */ {about}) => this.#open && about === aboutOf(this.#open) && this.#load(), () => false);
+    herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.load());
+    herald.on('notification', (/** @type {{about?: string}} */ {about}) => this.#open && about === aboutOf(this.#open) && this.load(), () => false);
   }
 
   /** Shows the board again. */
@@ -111,16 +107,16 @@ export class Cards {
     $('task-title').textContent = card ? titleOf(card) : '';
     $('task-error').textContent = '';
     this.#drawComments();
-    this.#load();
+    this.load();
   }
 
   /** @param {Element} card */
-  #storageKey(card) {
-    return JSON.stringify(['demo-comments', this.#app.user().id, this.#app.workspace(), card.id]);
+  #keyOf(card) {
+    return JSON.stringify([this.#app.user().id, this.#app.workspace(), card.id]);
   }
 
   #drawComments() {
-    const posted = this.#open ? postedAt(this.#storageKey(this.#open)) : [];
+    const posted = this.#posted.filter(({key}) => this.#open && key === this.#keyOf(this.#open));
     const byRef = new Map([...posted, ...this.#received].map((comment) => [comment.ref ?? comment.id, comment]));
     const lines = [...byRef.values()].sort((a, b) => a.ts - b.ts).flatMap(({message}) => message?.text ?? []);
 
@@ -128,16 +124,18 @@ export class Cards {
   }
 
   /** Fetches the open card's comments, and whether it is muted. */
-  async #load() {
+  async load() {
     const load = ++this.#loads;
     if (!this.#open) return;
 
-    const {herald} = this.#app.user();
+    const {id, herald, other} = this.#app.user();
     const query = {about: aboutOf(this.#open), workspace: this.#app.workspace()};
-    const pages = await Promise.all([herald.inbox(query), herald.mutes(query)]).catch(showError);
+    const sent = other.loggedIn ? other.herald.inbox(query).catch(showError) : undefined;
+    const pages = await Promise.all([herald.inbox(query), herald.mutes(query), sent]).catch(showError);
     if (!pages || load !== this.#loads) return;
 
-    this.#received = pages[0].items.toReversed();
+    const own = pages[2]?.items.filter((/** @type {Comment} */ {message}) => String(message?.text).startsWith(`${id}: `)) ?? [];
+    this.#received = [...pages[0].items, ...own].reverse();
     this.#drawComments();
 
     this.#muted = pages[1].mutes.length > 0;
@@ -147,7 +145,7 @@ export class Cards {
   /** @param {Element} card */
   async #toggleMute(card) {
     await this.#app.user().herald[this.#muted ? 'unmute' : 'mute'](aboutOf(card), {workspace: this.#app.workspace()});
-    await this.#load();
+    await this.load();
   }
 
   /** @param {Element} card */
@@ -174,7 +172,7 @@ export class Cards {
    * @param {string} text
    */
   async #comment(card, author, userId, text) {
-    const key = this.#storageKey(card);
+    const key = this.#keyOf(card);
     const ts = Date.now();
     const ref = `comment:${ts}`;
     const message = {title: `Comments on “${titleOf(card)}”`, text: `${author}: ${text}`, avatar: avatarOf(author), url: link(card.id)};
@@ -183,7 +181,7 @@ export class Cards {
       userId, workspace: this.#app.workspace(), kind: 'comment', about: aboutOf(card), ref, fallback: emailPerTask, message,
     });
 
-    sessionStorage.setItem(key, JSON.stringify([...postedAt(key), {ref, ts, message}]));
+    this.#posted.push({key, ref, ts, message});
     this.#drawComments();
   }
 }

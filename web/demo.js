@@ -4,7 +4,7 @@ import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Arrivals} from './arrivals.js';
 import {Cards} from './cards.js';
-import {curl, format, notificationPath, phrase, scenes} from './scenes.js';
+import {curl, format, keepInAddress, notificationPath, phrase, scenes} from './scenes.js';
 import {Switcher} from './switcher.js';
 
 const FLOOD = 500; // notifications to each user
@@ -140,7 +140,8 @@ class User {
     const answer = await call('POST', '/demo/login', {userId});
     if (answer.userId !== this.id) {
       this.forget();
-      if (this === users[0]) history.replaceState(null, '', answer.path);
+      if (this === users[0]) history.replaceState(null, '', answer.path + location.search);
+      keepInAddress('with', this === users[0] ? this.other.id : answer.userId);
     }
 
     this.path = answer.path;
@@ -150,12 +151,12 @@ class User {
   }
 
   /**
-   * Makes a reload show the same user in this place.
+   * Keeps a reload from undoing a logout.
    *
    * @param {{loggedOut: boolean}} state
    */
   remember({loggedOut}) {
-    sessionStorage.setItem(`demo-user-${users.indexOf(this)}`, JSON.stringify({id: this.id, loggedOut}));
+    keepInAddress(`out${users.indexOf(this)}`, loggedOut ? '1' : '');
   }
 
   // Removes what the user has written or received, because the next person at this page may be someone else.
@@ -403,6 +404,7 @@ async function preview() {
   frame.addEventListener('load', () => {
     // The app cannot be framed, so its links open here.
     for (const link of frame.contentDocument?.links ?? []) {
+      keepUsers(link);
       link.target = '_top';
       link.addEventListener('click', (e) => {
         if (!e.ctrlKey && !e.metaKey && !e.shiftKey && !e.altKey) $('mail').close();
@@ -576,16 +578,20 @@ async function flood() {
 
 // --- The start ---
 
-// Returns the two users that this tab had last, unless the address names another one for the app.
+// Returns the two users that the address names.
 function firstLogins() {
-  const [, inPath] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
-  let [first, second] = [0, 1].map((i) => JSON.parse(sessionStorage.getItem(`demo-user-${i}`)));
+  const [, inPath = 'alice'] = location.pathname.match(/^\/demo\/as\/([^/]+)\/$/) ?? [];
+  const query = new URLSearchParams(location.search);
+  const first = decodeURIComponent(inPath);
+  const second = query.get('with') ?? (first === 'bob' ? 'alice' : 'bob');
 
-  const id = inPath ? decodeURIComponent(inPath) : first?.id ?? 'alice';
-  if (first?.id !== id) first = {id};
-  if (!second || second.id === id) second = {id: id === 'bob' ? 'alice' : 'bob'};
+  return [first, second].map((id, i) => ({id, loggedOut: query.has(`out${i}`)}));
+}
 
-  return [first, second];
+/** Makes a link to the demo stay with this page's current users. @param {HTMLAnchorElement} link */
+function keepUsers(link) {
+  const toDemo = link.origin === location.origin && /^\/(demo\/as\/[^/]+\/)?$/.test(link.pathname);
+  if (toDemo) link.href = new URL(link.hash, location.href).href;
 }
 
 async function start() {
@@ -595,6 +601,7 @@ async function start() {
   users.forEach((user, i) => user.name(logins[i].id));
   addEventListener('click', ignoreRepeatedClick, true);
   otherTabs.addEventListener('message', ({data}) => disturbances[data.name](...data.args));
+  for (const link of document.querySelectorAll('.top a:not(#dashboard)')) link.addEventListener('click', () => keepUsers(link));
   offerScenes();
   offerWorkspaces(users[0]);
   offerCards(users[0]);
@@ -612,6 +619,8 @@ async function start() {
       user.$('.error').textContent = err.message;
     });
   }
+
+  users[0].cards.load(); // an open card needs both users' inboxes
 }
 
 // Without the demo's log-in: one user, whose JWT is pasted.

@@ -28,6 +28,20 @@ const pause = () => new Promise((done) => setTimeout(done, STEP));
 export const link = (task) => `#${task}`;
 
 /**
+ * Keeps a value in the page's address, where a reload finds it.
+ *
+ * @param {string} name
+ * @param {string} value '' removes it
+ */
+export function keepInAddress(name, value) {
+  const url = new URL(location.href);
+  if (value) url.searchParams.set(name, value);
+  else url.searchParams.delete(name);
+
+  history.replaceState(null, '', url);
+}
+
+/**
  * @param {string} userId
  * @param {number} id
  */

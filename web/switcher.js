@@ -1,4 +1,5 @@
 // The sample app's workspace switcher, with a badge for each workspace.
+import {keepInAddress} from './scenes.js';
 
 const PAUSE = 500; // ms between requests for the counts
 const RETRY = 5_000; // ms
@@ -18,7 +19,7 @@ const workspaces = [
 const span = (className, textContent = '') => Object.assign(document.createElement('span'), {className, textContent});
 
 export class Switcher {
-  current = workspaces.find(({id}) => id === sessionStorage.getItem('demo-workspace')) ?? workspaces[0];
+  current = workspaces.find(({id}) => id === new URLSearchParams(location.search).get('workspace')) ?? workspaces[0];
 
   #buttons = /** @type {{workspace: Workspace, button: HTMLElement, badge: HTMLElement}[]} */ ([]);
   #herald = /** @type {any} */ (undefined);
@@ -62,7 +63,7 @@ export class Switcher {
     button.append(span('logo'), `${workspace.name} `, badge);
     button.addEventListener('click', () => {
       this.current = workspace;
-      sessionStorage.setItem('demo-workspace', workspace.id); // or a reload would open the other workspace's card
+      keepInAddress('workspace', workspace.id); // or a reload would open the other workspace's card
       this.#draw();
       changed();
     });
