@@ -53,6 +53,11 @@ func TestIntegrationSettingsSayWhyNoEmailComes(t *testing.T) {
 	open := func(workspace string) {
 		p.run(part("back") + `[0]?.click(); ` + theInbox + fmt.Sprintf(`.workspace = %q; `, workspace) + theInbox + `.show()`)
 		p.await("the settings", part("settings")+`.length === 1 && (`+part("settings")+`[0].click(), true)`)
+
+		if workspace != "" {
+			scopes := inSettings(part("scope"))
+			p.await("the workspace's view", scopes+`.length === 2 && (`+scopes+`[1].click(), true)`)
+		}
 	}
 	says := func(sentences ...string) {
 		t.Helper()
