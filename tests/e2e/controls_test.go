@@ -158,7 +158,8 @@ func TestDoubleClickInThePreferencesChangesOneThing(t *testing.T) {
 
 	p := startBrowser(t, s.g).openFocused(s.url + "/preferences.html")
 	p.do(chromedp.EmulateViewport(400, 1400))
-	p.await("the mutes", panelPart("unmute")+`.length === 3`)
+	p.await("all sections, so that nothing moves", panelPart("unmute")+`.length === 3 && `+panelPart("push-switch")+`.length === 1 && `+
+		panelPart("column")+`.length === 4`)
 	p.run(`window.clicks = 0; ` + thePanel + `.addEventListener("click", () => clicks++)`)
 
 	once := func(element, reacted string) {
