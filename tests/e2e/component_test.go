@@ -108,7 +108,12 @@ func checkInboxByKeyboard(t *testing.T, g *gatewaytest.Gateway, p *window, press
 	press("Next", "Next", "Tab", "Tab", "Return") // two down, over its link to its dot
 	p.await("one that is read", part("unread")+`.length === 19 && `+focused+`.title === "Mark as unread"`)
 	eventually(t, "one that is read at the gateway", func() bool { return inboxOf(t, g, "alice").Unread == 44 })
-	press("Return", "Tab", "Return")
+	// A frame that arrives after the row has left makes the list fetch a page, which would change the counts below.
+	const unread = `document.querySelector("herald-inbox").herald.unread`
+	p.await("the frame for the mark", unread+` === 44`)
+	press("Return")
+	p.await("the frame for the second mark", unread+` === 45`)
+	press("Tab", "Return")
 	p.await("that it is archived, and the next one has the focus", part("item")+`.length === 19 && `+focused+` === `+part("item")+`[2]`)
 	eventually(t, "that it is archived at the gateway", func() bool {
 		return fmt.Sprint(shown(t, g, "alice", "archived=true")) == "[map[text:<b>is packed</b> title:Order 42 url:/inbox.html?order=42] false true]"
