@@ -50,7 +50,7 @@ func (f *Fallback) resendsKey(userID string) string { return resendsFamily.Of(f.
 // resendLife is the lifetime of a marker. It matches the longest time that a queue keeps an item.
 const resendLife = 3 * delivery.LongestWait
 
-//go:embed resend.lua
+//go:embed *.lua
 var luaFiles embed.FS
 
 var (

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
@@ -23,6 +21,8 @@ import (
 
 // resendClaimLife outlasts a request that has read a failure. Later requests read the resend or its outcome instead.
 const resendClaimLife = time.Minute
+
+var resendClaimScript = lua.Script("delayed", "resendclaim.lua")
 
 // ErrNothingToResend means that a notification is gone, or is an event that a newer one of its group covers.
 var ErrNothingToResend = errors.New("the user has no notification with this id")
@@ -59,22 +59,14 @@ func (f *Fallback) claimResend(ctx context.Context, it *sendpolicy.Item, missedA
 	ctx, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
-	key := resendClaimsFamily.Of(f.keys, it.UserID)
-	claim := redis.Z{Score: float64(missedAt), Member: resendField(it.Channel.Name, it.ID)}
+	keys := []string{resendClaimsFamily.Of(f.keys, it.UserID)}
 
-	var changed *redis.IntCmd
-
-	_, err := redisx.Pipelined(ctx, f.rdb, func(p redisx.Pipeline) error {
-		changed = p.ZAddArgs(ctx, key, redis.ZAddArgs{GT: true, Ch: true, Members: []redis.Z{claim}})
-		redisx.Renew(ctx, p, key, resendClaimLife)
-
-		return nil
-	})
+	claimed, err := resendClaimScript.Run(ctx, f.rdb, keys, resendField(it.Channel.Name, it.ID), missedAt, resendClaimLife.Milliseconds()).Bool()
 	if err != nil {
 		return false, redisx.Unavailable("claim a resend", err)
 	}
 
-	return changed.Val() == 1, nil
+	return claimed, nil
 }
 
 // releaseResend lets the operator repeat a request that has failed or was interrupted. After an error, the claim expires.

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"herald/internal/testing/gatewaytest"
 )
@@ -208,4 +211,33 @@ func TestOperatorsResendOnceWhatOnlyOneDeviceHasMissed(t *testing.T) {
 		}
 		s.expectCopies(users, 2)
 	}, "webpush")
+}
+
+func TestRetriesDoNotProlongTheClaimOfACrashedNode(t *testing.T) {
+	eachChannel(t, func(t *testing.T, c channel) {
+		s := newStage(t, c)
+		users, failures := s.failForGood(1)
+		rdb := s.redis.Client()
+		key := "user:{" + users[0] + "}:resendclaims"
+
+		// A node has claimed the failure ten seconds ago, and has died before it could queue the message.
+		const left = 50 * time.Second
+		rdb.ZAdd(t.Context(), key, redis.Z{Score: float64(time.Now().UnixMilli()), Member: fmt.Sprint(s.name, " ", failures[0].Notification)})
+		rdb.PExpire(t.Context(), key, left)
+		expiry := rdb.PTTL(t.Context(), key).Val()
+
+		s.resendAsOperator(s.g, failures[0])
+		if got := rdb.PTTL(t.Context(), key).Val(); got > expiry {
+			t.Errorf("the claim had %v left, and has %v after a retry", expiry, got)
+		}
+
+		rdb.Del(t.Context(), key)
+		s.resendAsOperator(s.g, failures[0])
+		s.awaitSent(users)
+		s.expectCopies(users, 1)
+
+		if got := rdb.PTTL(t.Context(), key).Val(); got == -1 {
+			t.Error("the new claim never expires")
+		}
+	}, "email")
 }
