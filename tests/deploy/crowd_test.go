@@ -36,7 +36,7 @@ type crowd struct {
 	connecting chan struct{} // limits the first attempts that run at once
 }
 
-// page reconnects like the browser client. If its WebSocket gets no hello in time, it changes to an event stream.
+// page reconnects like the browser client, but changes to an event stream after the first WebSocket without a hello.
 type page struct {
 	user string
 	path string // of its first transport

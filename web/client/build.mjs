@@ -156,7 +156,7 @@ const internalToPreferences = [
   'mixed', 'node', 'offered', 'onlyBy', 'own', 'patch', 'problem', 'resettable', 'resubscribe', 'sentence', 'setChannel', 'setOptions', 'setSchedule', 'store',
 ];
 
-// And both on-demand.js and preferences.js for what they take from controls.js.
+// on-demand.js and preferences.js must use the short names of controls.js.
 const controls = await compile('esm', {controls: '../inbox/controls.js'}, ['draw', 'node'], {mangleCache: inbox.mangleCache});
 const besideControls = {plugins: [sharedBy('../inbox/controls.js', './controls.js'), ...besideHerald.plugins], mangleCache: controls.mangleCache};
 

@@ -1,5 +1,5 @@
-// What on-demand.js and preferences.js both use, so that a page downloads it once. The build has them import each of
-// these files from here, so list all that they take from it. The names are short and private.
+// The code that on-demand.js and preferences.js share, so that a page downloads it once. The build redirects their imports
+// of these files to this bundle, so it must export every name that they import. The short names are private.
 export {closest as $a} from './closest.js';
 export {CROSS as $b, h as $c, icon as $d, refill as $e, say as $f} from './dom.js';
 export {guardDoubleClicks as $g} from './double-click.js';

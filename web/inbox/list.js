@@ -89,7 +89,7 @@ export class List {
   #previewing = false; // #user is only expected: no hello has confirmed it
   #early = /** @type {{unread: number, unseen?: number, last: number, seen?: boolean}|undefined} */ (undefined); // the preview's counts, until the hello
   #stale = false; // the items are the preview's or #known, and the next first page replaces them
-  #known = /** @type {Map<number, Item<Message>>} */ (new Map()); // by id: what earlier views listed, unless it has changed
+  #known = /** @type {Map<number, Item<Message>>} */ (new Map()); // by id: the unchanged items of earlier views, for use offline
 
   /** The user's login has ended. Nothing is shown or fetched until the next connection. */
   cleared = false;
@@ -188,8 +188,8 @@ export class List {
   async hasUnread() { return (await results()).anyUnread(this.#herald, this.#query); }
 
   /**
-   * Marks a notification that the user has opened as read. Nothing confirms that, so the client may keep the mark while
-   * it is offline. It keeps it until a frame agrees, and over HTTP none follows a mark that changes nothing.
+   * Marks a notification that the user has opened as read. The client queues the mark until a frame confirms it.
+   * A notification that is already read is skipped, because over HTTP a mark that changes nothing gets no frame.
    *
    * @param {number} id
    */

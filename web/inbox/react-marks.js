@@ -45,7 +45,7 @@ async function storeMark(list, id, as) {
 }
 
 /**
- * Marks what the list's filter and search select as read, down to the oldest notification that is stored.
+ * Marks the notifications that match the list's filter and search as read, including those that aren't loaded.
  *
  * @param {List} list
  * @param {number} [upTo] default: the newest that has arrived
@@ -66,7 +66,7 @@ async function storeRead({herald, query}, upTo) {
 
   const {userId} = herald;
   const {archived: _, ...inInbox} = query;
-  const selected = q ? query : inInbox; // a search has the results of its view, but a thing is read as a whole
+  const selected = q ? query : inInbox; // a search marks only its view's results, but a resource is marked as a whole
 
   for await (const {items} of pages(herald, {...selected, unread: true}, upTo)) {
     if (herald.userId !== (userId ?? herald.userId)) throw new Error('The user has changed.');

@@ -179,7 +179,7 @@ export class Connection {
         return signal.aborted || this.#retry(`The token function failed: ${message}`, status === 401 ? status : undefined);
       }
     }
-    this.#after(HELLO_TIME, () => this.#probe(2));
+    this.#after(HELLO_TIME, () => this.#probe(this.#rung ? 2 : 1)); // a WebSocket may have reached a node that hangs
     try {
       this.socket = this.carry(this.link);
     } catch (err) { // a token that is no valid subprotocol, or an invalid URL
@@ -212,6 +212,7 @@ export class Connection {
    * tells a proxy that blocks /ws from an outage.
    *
    * @param {number} blocked how sure it is then that a proxy is the cause
+   * @returns {Promise<void>}
    */
   async #probe(blocked) {
     const {signal} = this.run;
@@ -229,7 +230,11 @@ export class Connection {
     const foreign = !answer && !signal.aborted && origin && !gateway.base.startsWith(origin) && await gateway.reach(GRACE);
     if (signal.aborted || this.openedAt) return;
 
-    if (answer) this.ended([200, 426].includes(answer.status) ? {blocked} : refused(answer));
+    if (answer?.data && [200, 426].includes(answer.status)) return this.ended({blocked});
+
+    this.#blocked = 0; // an outage explains the earlier failures too
+    if (answer && refused(answer).blocked) this.#retry(answer.reason, answer.status); // a proxy may say 404 while it has no node
+    else if (answer) this.ended(answer);
     else this.#retry(foreign ? `${gateway.base} does not allow requests from this page. Is ${origin} in HERALD_ALLOWED_ORIGINS?` : `${gateway.base} cannot be reached.`);
   }
 

@@ -581,18 +581,48 @@ for (const [name, answer] of Object.entries({403: page(403), 404: page(404), 502
   });
 }
 
-test("a proxy's error page for every path does not change the transport", async () => {
-  world.answers.default = page(502);
-  const run = await start();
+for (const status of [502, 404, 403, 200]) {
+  test(`a proxy's page with status ${status} for every path does not change the transport`, async () => {
+    world.answers.default = page(status);
+    const run = await start();
 
-  for (let i = 0; i < 4; i++) {
-    current().drop();
-    await settle();
-    await advance(run.state().retryInMs);
-  }
+    for (let i = 0; i < 4; i++) {
+      current().drop();
+      await settle();
+      await advance(run.state().retryInMs);
+    }
 
-  assert.equal(world.sockets.length, 5);
+    assert.equal(world.sockets.length, 5);
+  });
+}
+
+test('a WebSocket without a hello is tried once more before the next transport', async () => {
+  Object.assign(world.answers, {ws: blocked, events: streaming().answer});
+  await start();
+
+  await advance(10_000);
+  await advance(0);
+  assert.deepEqual([world.sockets.length, paths()], [2, ['ws']]);
+
+  await advance(10_000);
+  await advance(0);
+  assert.deepEqual([world.sockets.length, paths()], [2, ['ws', 'ws', 'events']]);
 });
+
+for (const [name, outage] of Object.entries({502: page(502), 503: page(503), 'closed connections': unreachable})) {
+  test(`after an outage with ${name}, a WebSocket is tried once more`, async () => {
+    const run = await start();
+
+    for (const answer of [blocked, outage, blocked]) {
+      world.answers.default = answer;
+      current().drop();
+      await settle();
+      await advance(run.state().retryInMs);
+    }
+
+    assert.equal(world.sockets.length, 4);
+  });
+}
 
 test('an outage does not change the transport', async () => {
   const run = await start();

@@ -169,8 +169,8 @@ export declare class List<Message = any> {
     /** Whether any notification that the filter and the search select is unread, listed or not. */
     hasUnread(): Promise<boolean>;
     /**
-     * Marks a notification that the user has opened as read. Nothing confirms that, so the client may keep the mark while
-     * it is offline. It keeps it until a frame agrees, and over HTTP none follows a mark that changes nothing.
+     * Marks a notification that the user has opened as read. The client queues the mark until a frame confirms it.
+     * A notification that is already read is skipped, because over HTTP a mark that changes nothing gets no frame.
      *
      * @param {number} id
      */
