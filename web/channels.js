@@ -52,7 +52,7 @@ function details(c, unreported) {
  * @param {Channel} c
  */
 function failedLink({ name, listed, listedAtLeast }) {
-  const count = listed === null ? '?' : listed.toLocaleString() + (listedAtLeast ? '+' : '');
+  const count = listed === null ? '?' : lowerBound(listed, listedAtLeast);
   const label = `${channelName(name)}: ${count} failed. Show who was missed`;
   return element('a', { id: `failed-${name}`, className: String(count) === '0' ? 'soft' : '', href: `failures?${new URLSearchParams({ channel: name })}`, title: label, ariaLabel: label }, count);
 }
@@ -65,7 +65,7 @@ function failedCell(c) {
   if (!c.nodes && !c.listed && !c.suppressed) return cell('Failed', '');
 
   const notes = [];
-  if (c.suppressed) notes.push(`${c.suppressed.toLocaleString()}${c.listedAtLeast ? '+' : ''} more skipped after bounces`);
+  if (c.suppressed) notes.push(`${lowerBound(c.suppressed, c.listedAtLeast)} more skipped after bounces`);
   if (c.failed > (c.listed ?? 0)) notes.push(`${c.failed.toLocaleString()} since the nodes started`);
   return cell('Failed', failedLink(c), ...notes.map((text) => element('small', {}, text)));
 }

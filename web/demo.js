@@ -4,6 +4,7 @@ import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Arrivals} from './arrivals.js';
 import {Cards} from './cards.js';
+import './doubleclick.js';
 import {curl, format, keepInAddress, notificationPath, phrase, scenes} from './scenes.js';
 import {Switcher} from './switcher.js';
 
@@ -50,15 +51,6 @@ async function busy(button, work) {
   if (button.getAttribute('aria-busy') === 'true') return;
   button.setAttribute('aria-busy', 'true');
   try { await work(); } finally { button.removeAttribute('aria-busy'); }
-}
-
-// A fast request has ended before the second click of a double click, which would then repeat or undo it.
-/** @param {MouseEvent} event */
-function ignoreRepeatedClick(event) {
-  if (event.detail < 2 || !event.target.closest('button')) return;
-
-  event.preventDefault();
-  event.stopPropagation();
 }
 
 const tell = (text) => { $('result').textContent = text; };
@@ -599,7 +591,6 @@ async function start() {
   const logins = firstLogins();
   users.push(new User($('app')), new User());
   users.forEach((user, i) => user.name(logins[i].id));
-  addEventListener('click', ignoreRepeatedClick, true);
   otherTabs.addEventListener('message', ({data}) => disturbances[data.name](...data.args));
   for (const link of document.querySelectorAll('.top a:not(#dashboard)')) link.addEventListener('click', () => keepUsers(link));
   offerScenes();

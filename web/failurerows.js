@@ -81,7 +81,7 @@ function badges(repeats) {
   });
 }
 
-/** @param {Failure[]} repeats newest first @param {((event: MouseEvent) => void) | null} resend null if the key may not resend */
+/** @param {Failure[]} repeats newest first @param {(() => void) | null} resend null if the key may not resend */
 export function row(repeats, resend) {
   const [f] = repeats;
   const action = element('td', { role: 'cell' });

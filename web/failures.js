@@ -81,10 +81,8 @@ function render() {
   rendered = new Map();
   for (const repeats of group(matching, rowId)) {
     const content = JSON.stringify(repeats);
-    const resendRow = (/** @type {MouseEvent} */ event) => {
-      if (event.detail <= 1) resend(repeats, false); // by the second click of a double click, the row may have changed
-    };
-    rendered.set(content, previous.get(content) ?? row(repeats, mayResend ? resendRow : null));
+    const resendRow = mayResend ? () => resend(repeats, false) : null;
+    rendered.set(content, previous.get(content) ?? row(repeats, resendRow));
   }
 
   const focused = /** @type {HTMLElement | null} */ ($('failures').querySelector(':focus'));

@@ -29,7 +29,7 @@ var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load(append(clientFiles(), "brand.css", "demo.css", "email.css", "demo.js", "arrivals.js", "board.js", "cards.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
+var assets = load(append(clientFiles(), "brand.css", "demo.css", "email.css", "demo.js", "arrivals.js", "board.js", "cards.js", "doubleclick.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
 
 // clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
 func clientFiles() []string {
