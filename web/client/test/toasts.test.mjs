@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {Toasts} from '../../inbox/toasts.js';
 
-const node = () => ({setAttribute() {}, append() {}, showPopover() {}, replaceChildren() {}, querySelectorAll: () => []});
+const node = () => ({setAttribute() {}, addEventListener() {}, append() {}, replaceChildren() {}, querySelectorAll: () => []});
 globalThis.document = {createElement: node, createElementNS: node};
 
 test('a collapse key replaces only a toast of its own workspace', (t) => {
@@ -16,6 +16,6 @@ test('a collapse key replaces only a toast of its own workspace', (t) => {
   };
   const burst = ['acme', undefined, 'beta', 'acme', undefined].map((workspace, i) => ({id: i + 1, workspace, collapseKey: 'build'}));
 
-  new Toasts({draw, text: String, opener: {attach() {}}}).show(burst);
+  new Toasts({items: {draw, text: String, opener: {attach() {}}}}, new Set()).show(burst);
   assert.deepEqual(shown, [3, 4, 5]);
 });
