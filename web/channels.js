@@ -59,14 +59,14 @@ function failedLink({ name, listed, listedAtLeast }) {
 
 /**
  * failedCell adds the nodes' counter where it is higher: the list has a limit, and has only notifications.
- * @param {Channel} c
+ * @param {Channel} c @param {number} [unreported]
  */
-function failedCell(c) {
+function failedCell(c, unreported) {
   if (!c.nodes && !c.listed && !c.suppressed) return cell('Failed', '');
 
   const notes = [];
   if (c.suppressed) notes.push(`${lowerBound(c.suppressed, c.listedAtLeast)} more skipped after bounces`);
-  if (c.failed > (c.listed ?? 0)) notes.push(`${c.failed.toLocaleString()} since the nodes started`);
+  if (c.failed > (c.listed ?? 0)) notes.push(`${lowerBound(c.failed, unreported)} since the nodes started`);
   return cell('Failed', failedLink(c), ...notes.map((text) => element('small', {}, text)));
 }
 
@@ -91,7 +91,7 @@ function row(c, { unreported, atLeast }) {
   return element('tbody', { role: 'rowgroup', data: { channel: c.name } }, element('tr', { role: 'row' },
     element('th', { scope: 'row', role: 'rowheader' }, element('b', {}, channelName(c.name))),
     cell('State', element('span', { className: 'level', data: { level } }, label)),
-    waitingCell(c, atLeast), failedCell(c), cell('Sent', c.nodes ? lowerBound(c.sent, unreported) : ''),
+    waitingCell(c, atLeast), failedCell(c, unreported), cell('Sent', c.nodes ? lowerBound(c.sent, unreported) : ''),
     details(c, unreported)));
 }
 
@@ -127,7 +127,10 @@ function note({ channels, unreported, atLeast, problem }) {
  * problemOf says what is wrong with a channel, for the top of the page.
  * @param {Channel} c @param {List} list
  */
-const problemOf = (c, { atLeast }) => [state(c)[0], c.trouble?.run && 'all recent messages have failed', c.waiting && `${lowerBound(c.waiting, atLeast)} waiting`].filter(Boolean).join(', ');
+function problemOf(c, { atLeast }) {
+  const facts = [state(c)[0], c.trouble?.run && 'all recent messages have failed', c.waiting && `${lowerBound(c.waiting, atLeast)} waiting`];
+  return facts.filter(Boolean).join(', ') + (c.lastError ? `. Last error: ${c.lastError.text}` : '');
+}
 
 /**
  * update leaves a table alone that has not changed, and keeps the focus on its link otherwise.

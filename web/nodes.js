@@ -1,6 +1,6 @@
 // The dashboard's overview: what is wrong, and every node of the cluster. It polls /nodes.json, for
 // which the gateway asks all nodes.
-import { $, bytes, clock, count, element, fill, group, moment, plural, sentence, span, withCode } from './format.js';
+import { $, bytes, count, element, fill, group, moment, plural, sentence, span, withCode } from './format.js';
 import { load, reason } from './load.js';
 
 const second = 1000;
@@ -85,8 +85,8 @@ function update(nodes) {
   const now = Date.parse(nodes[0].figures?.at) || Date.now(); // the browser's clock may be wrong
   for (const n of nodes) {
     n.rates = rates(n.figures, before.get(n.name)?.figures);
-    if (n.state === 'lost') Object.assign(n, now - Date.parse(n.died) < recent ? {} : { state: 'past' }, { detail: `has been down since ${clock(Date.parse(n.died))}: it crashed, was killed, or hangs` });
-    else if (n.died) n.detail ??= `is running again after it went down at ${clock(Date.parse(n.died))}`;
+    if (n.state === 'lost') Object.assign(n, now - Date.parse(n.died) < recent ? {} : { state: 'past' }, { detail: `has been down since ${moment(n.died)}: it crashed, was killed, or hangs` });
+    else if (n.died) n.detail ??= `is running again after it went down at ${moment(n.died)}`;
   }
   shown = nodes;
   shown.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || label(a).localeCompare(label(b)));
@@ -102,7 +102,7 @@ function summary() {
   const versions = new Set(running().map((n) => n.version).filter(Boolean)).size;
   const are = (n) => (n === 1 ? 'is' : 'are');
 
-  let text = `${ready || 'None'} of ${all} nodes ${are(ready)} ready`;
+  let text = `${ready || 'None'} of ${all} nodes ${are(ready)} ${unknown ? 'known to be ready' : 'ready'}`;
   if (all === 1 && !past) text = ready ? 'The node is ready' : 'The node is not ready';
   else if (ready === all) text = past ? `${plural(all, 'node')} ${are(all)} ready` : `${all === 2 ? 'Both' : `All ${all}`} nodes are ready`;
   if (unknown) text += `, ${unknown} cannot be asked`;
@@ -215,7 +215,7 @@ function showLoad() {
   $('all-published').textContent = sum((n) => n.rates.published);
   $('all-rejected').textContent = sum((n) => n.rates.rejected);
   $('all-rejected').classList.toggle('late', shown.some((n) => n.rates.rejected > 0));
-  $('all-ready').textContent = `${inState('ready')} of ${shown.length - inState('past')}`;
+  $('all-ready').textContent = `${inState('ready')}${inState('unknown', 'old') ? '+' : ''} of ${shown.length - inState('past')}`;
   $('partial').textContent = partialNote();
 }
 
@@ -280,7 +280,7 @@ async function poll() {
     answered = Date.now();
   } catch (err) {
     headline = { text: 'The current state is not known', level: 'wait' };
-    report('page', [['This dashboard', `has had no new figures since ${clock(answered)}: ${reason(err)}. The figures below are out of date.`]]);
+    report('page', [['This dashboard', `has had no new figures since ${moment(answered)}: ${reason(err)}. The figures below are out of date.`]]);
     for (const figure of document.querySelectorAll('.load dd')) figure.textContent = '–';
   } finally {
     setTimeout(poll, every);

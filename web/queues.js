@@ -165,7 +165,7 @@ export function showQueues(sending) {
 }
 
 $('pause').onclick = () => act(pause);
-$('resume').onclick = () => act(resume);
+$('resume').onclick = () => act(() => resume(paused ? 'Sending has resumed' : 'Asked each paused channel to try again'));
 onKey(() => {
   progress('none', '');
   refresh();

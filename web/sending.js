@@ -67,14 +67,14 @@ export async function pause() {
   if (await post('pause')) progress('wait', 'Paused for everybody. Discard what should not go out, and then resume.');
 }
 
-/** @param {string} [done] what has happened just before */
-export async function resume(done = '') {
+/** @param {string} outcome what to say if the request succeeds, without a period */
+export async function resume(outcome) {
   const response = await post('resume');
   if (!response) return;
 
   const { warnings = [] } = response;
-  if (warnings.length) progress('wait', `${done} Sending has resumed, with a warning: ${warnings.join('; ')}`);
-  else progress('ok', `${done} Sending has resumed.`);
+  if (warnings.length) progress('wait', `${outcome}, with a warning: ${warnings.join('; ')}`);
+  else progress('ok', `${outcome}.`);
 }
 
 /** @param {ReturnType<typeof remainder>} left */
@@ -173,5 +173,5 @@ export async function offerResume(flow, isPaused) {
     largest,
   ], { refusal: 'Stay paused' });
 
-  if (agreed) await resume(discarded(flow));
+  if (agreed) await resume(`${discarded(flow)} Sending has resumed`);
 }

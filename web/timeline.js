@@ -51,7 +51,7 @@ export function labels({ workspace, workspaceName, about, ref }) {
 export const kindLabel = (kind = '', kindLabels = {}) => (Object.hasOwn(kindLabels, kind) ? kindLabels[kind].label : kind);
 
 /** @type {Record<string, string>} */
-const causeWords = { offline: 'not delivered yet', unacknowledged: 'not confirmed', opened_later: 'not confirmed', excepted: 'excluded' };
+const causeWords = { offline: 'not delivered yet', awaits_contact: 'not delivered yet', unacknowledged: 'not confirmed', opened_later: 'not confirmed', excepted: 'excluded' };
 
 /** @param {string} cause */
 const words = (cause) => cause.replaceAll('_', ' ');

@@ -174,6 +174,10 @@ func TestUserPageLeadsWithAFailureOnAnotherChannel(t *testing.T) {
 	headline := fmt.Sprintf("Notification %d failed via Text message.", id)
 	p.await("one sentence as the headline", `document.querySelector("#verdict p")?.textContent === `+jsonText(headline))
 	p.await("the rest as a list, worst first", `/422.*\|No email was sent.*\|Offline/.test([...document.querySelectorAll("#verdict li")].map((e) => e.textContent).join("|"))`)
+
+	g.Backend("POST", "/notify", `{"everyone":true,"kind":"maintenance","message":"Tonight"}`)
+	p.submit("user", "alice")
+	p.awaitRow("notifications", "maintenance", "not delivered yet")
 }
 
 func TestChannelLabelsNeedTheRequiredLogin(t *testing.T) {
@@ -201,5 +205,6 @@ func TestDashboardOffersToResumeAPausedChannel(t *testing.T) {
 	p.submit("key", gatewaytest.Key)
 	p.awaitShown("key-name", "")
 	p.press("resume")
-	p.awaitShown("progress", "Sending has resumed")
+	p.awaitShown("progress", "Asked each paused channel to try again") // the endpoint still fails, so nothing has resumed
+	p.awaitShown("verdict", "503")
 }

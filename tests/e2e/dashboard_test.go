@@ -78,7 +78,7 @@ func TestDashboard(t *testing.T) {
 	p.picture("dashboard.png")
 
 	other.Kill()
-	p.await("the node that died", textOf("verdict")+`.includes("has been down since")`)
+	p.await("the node that died, with a time zone", `/has been down since .*?\d\d:\d\d(:\d\d)? [A-Z]/.test(`+textOf("verdict")+`)`)
 	p.await("the number of problems as the headline", `document.querySelector("#verdict p").textContent === "2 problems"`)
 	p.await("that it still counts", textOf("verdict")+`.endsWith("1 of 2 nodes is ready, 1 is down.")`)
 	p.picture("dashboard-broken.png")
@@ -178,10 +178,16 @@ func TestIntegrationDashboardSaysWhichFiguresArePartial(t *testing.T) {
 	p.do(chromedp.Reload())
 	p.await("a partial total", textOf("all-connections")+` === "1+" && `+totalOf("Connections")+` === "1+"`)
 	p.awaitShown("partial", "only 1 of 2 running nodes")
-	p.await("the dead node, still", textOf("verdict")+`.includes("has been down since") && `+textOf("all-ready")+` === "0 of 3"`)
+	p.await("the dead node, still", textOf("verdict")+`.includes("has been down since") && `+textOf("all-ready")+` === "0+ of 3"`)
+	p.awaitShown("verdict", "None of 3 nodes are known to be ready, 1 cannot be asked")
 	p.await("no old figure of the queues", textOf("not-due")+` === ""`)
 	p.lookAtAdmin("dashboard-partial", "light", 1000) // about the narrowest that has a table
 	p.lookAtAdmin("dashboard-partial-phone", "dark", 360)
+
+	p.run(`void (window.fetch = ((realFetch) => async (url, options) => (url.pathname.endsWith("channels.json")
+		? Response.json({unreported: 1, channels: [{name: "email", nodes: 1, sent: 9, failed: 4, listed: 0, waiting: 0}]})
+		: realFetch(url, options)))(fetch))`)
+	p.awaitRow("channels", "Email", "4+ since the nodes started", "9+")
 
 	// A response that names a cause is not an outage.
 	p.run(`void (window.fetch = async () => new Response("this key lacks the scope support", {status: 403}))`)
