@@ -521,6 +521,9 @@ function cut() {
 }
 
 function restart() {
+  const away = users.find(({herald}) => herald?.state !== 'open');
+  if (away) return tell(`${away.id} is not connected. Try again when both users are live.`);
+
   disturb('closeSockets');
   tell('Both connections are closed, as when a gateway restarts. The clients return and resume.');
 }
@@ -529,6 +532,8 @@ function restart() {
 function openTabs() {
   const [user] = users;
   const open = $('frames').childElementCount > 0;
+  if (!open && user.herald.state !== 'open') return tell(`${user.id} is not connected, so there is no connection to share.`);
+
   $('frames').hidden = open;
   $('tabs').textContent = open ? 'Three more tabs' : 'Close the tabs';
   if (open) return $('frames').replaceChildren();

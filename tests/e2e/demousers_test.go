@@ -117,6 +117,13 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	p.await("the same button", textOf("live-access")+` === "Deny bob"`)
 	p.do(click("live-close"))
 
+	p.awaitState("alice", "waiting")
+	for _, id := range []string{"restart", "tabs"} {
+		p.run(`document.getElementById("result").textContent = ""`)
+		p.do(click(id))
+		p.await("why "+id+" does nothing", textOf("result")+`.includes("is not connected")`)
+	}
+
 	p.commentOnCard("Lost")
 	p.await("the error", textOf("task-error")+`.includes("can’t be reached")`)
 	p.await("the draft", `document.getElementById("task-text").value === "Lost"`)
