@@ -1113,6 +1113,12 @@ paths:
           content:
             text/html:
               schema: { type: string }
+        '303':
+          description: |
+            A browser has submitted the page's form, and the choice is stored. It is sent on to the
+            result, so that a reload doesn't post again. A mail program is never redirected.
+          headers:
+            Location: { schema: { type: string } }
         '400':
           description: |
             The link isn't valid, the link doesn't offer this choice, or it is too late to undo.

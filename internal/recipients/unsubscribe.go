@@ -293,6 +293,14 @@ func (s *Store) earlierToken(ctx context.Context, userID, choice string) (newest
 	return newest, err
 }
 
+// CanUndo reports whether a token from UnsubscribeFrom or SendDaily is neither used nor expired.
+func (s *Store) CanUndo(ctx context.Context, userID, token string) (bool, error) {
+	records, _, err := s.readUndos(ctx, userID)
+	_, found := records[token]
+
+	return found, err
+}
+
 // Undo reverts the call of UnsubscribeFrom or SendDaily that returned the token. Repeating it succeeds, and changes
 // nothing. Undo fails with ErrUndo, or with redisx.ErrUnavailable, after which it is safe to retry.
 func (s *Store) Undo(ctx context.Context, userID, token string) error {

@@ -36,6 +36,10 @@ func (s *Server) adapt(r module.Route) fiber.Handler {
 				policy += "; img-src https: http:"
 			}
 
+			if body.Location != "" {
+				c.Location(body.Location)
+			}
+
 			c.Set("Content-Security-Policy", policy)
 			c.Set("Referrer-Policy", "no-referrer")
 			c.Set("Content-Type", "text/html; charset=utf-8")

@@ -86,6 +86,14 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	}
 	check(p, "undone")
 
+	// A tab that was left open must not unsubscribe a user who has turned email back on since.
+	p = b.open(link)
+	press(p, 5, "All notification emails for this account are turned off")
+	call("POST", "/users/ana/resubscribe", "")
+	p.do(chromedp.Reload())
+	p.await("the choices again", `document.title === "Unsubscribe from these emails?"`)
+	responds(t, g.Backend("POST", "/users/ana/resubscribe", ""), 200, `"ended":[]`)
+
 	p.run(`document.querySelector("main").innerHTML = '<form method="post"><button name="undo" value="old">Undo</button></form>'`)
 	p.do(chromedp.Click(chromedp.CSS("button")))
 	p.await("a late undo", `document.readyState === "complete" && document.title.includes("time to undo has passed")`)

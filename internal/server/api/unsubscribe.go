@@ -47,7 +47,7 @@ const (
 	fieldOnly    = "only"
 	fieldEntries = "entries" // the entries of the kinds file that the page has shown
 	fieldUndo    = "undo"
-	// fieldChoice names the choice that is being undone. It only affects the wording of the page.
+	// fieldChoice names the choice that was made or is being undone. It only affects the wording of the page.
 	fieldChoice   = "choice"
 	fieldOneClick = "List-Unsubscribe" // RFC 8058, 3.2
 )
@@ -61,7 +61,27 @@ func (a unsubscribeAPI) show(r module.Request) (any, error) {
 		err = a.describe(r.Context(), link, &view)
 	}
 
+	choice := r.Query(fieldChoice)
+	if err == nil && len(choice) == 1 && inEffect(view, email.UnsubscribeChoice(choice[0])) {
+		view.Step, view.Stopped = email.Done, email.UnsubscribeChoice(choice[0])
+		token := strings.Join(r.Query(fieldUndo), " ")
+
+		var canUndo bool
+		if canUndo, err = a.Store.CanUndo(r.Context(), link.UserID, token); canUndo {
+			view.UndoToken = token
+		}
+	}
+
 	return unsubscribePage(r, view, err)
+}
+
+// inEffect reports whether the user's current settings include a choice. It needs a view from describe.
+func inEffect(view email.UnsubscribeView, choice email.UnsubscribeChoice) bool {
+	if choice == email.DailyEntries {
+		choice = email.Daily
+	}
+
+	return slices.Contains(view.Already, choice)
 }
 
 func (a unsubscribeAPI) submit(r module.Request) (any, error) {
@@ -97,6 +117,16 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 	describeErr := a.describe(r.Context(), link, &view)
 	if describeErr != nil {
 		view.KnowsUndone = false
+	}
+
+	// A browser gets the result from a GET. Otherwise a reload would post again, and unsubscribe a user who has turned
+	// email back on. A mail program must not be redirected (RFC 8058, 3.1).
+	fromPage := slices.Contains(r.Header("Sec-Fetch-Mode"), "navigate") && !form.Has(fieldOneClick)
+	if fromPage && err == nil && view.Step == email.Done && inEffect(view, view.Stopped) {
+		token, scope := linkParameters(r)
+		result := url.Values{"token": {token}, "scope": {scope}, fieldChoice: {string(view.Stopped)}, fieldUndo: {view.UndoToken}}
+
+		return module.Page{Status: http.StatusSeeOther, Location: "?" + result.Encode()}, nil
 	}
 
 	return unsubscribePage(r, view, err)
