@@ -135,7 +135,9 @@ func TestPreferencesPanel(t *testing.T) {
 	p.run(box("comment.*", "email") + `.click()`)
 	p.await("one row", ticks("~~ (x)o xx xo o(o)")+` && `+panelPart("said")+`[0].textContent === "Saved"`)
 	set := func(name, value string) {
-		p.run(fmt.Sprintf(`void Object.assign(%s[0], {value: %q}).dispatchEvent(new Event("change"))`, panelPart(name), value))
+		for _, event := range []string{"input", "change"} {
+			p.run(fmt.Sprintf(`void Object.assign(%s[0], {value: %q}).dispatchEvent(new Event(%q, {bubbles: true}))`, panelPart(name), value, event))
+		}
 	}
 
 	g.Backend("PUT", "/users/alice/preferences", `{"channels":{"*":{"email":false}},"timezone":"Europe/Rome","quietHours":{"from":"01:00","to":"05:00"}}`)
@@ -148,8 +150,11 @@ func TestPreferencesPanel(t *testing.T) {
 	set("timezone", "Asia/Tokyo")
 	awaitStored(t, g, "quietHours", `{"from":"00:00","to":"24:00","timezone":"Asia/Tokyo"}`)
 	set("to", "07:00")
+	awaitStored(t, g, "quietHours", `{"from":"00:00","to":"07:00","timezone":"Asia/Tokyo"}`)
+	p.await("the confirmation", panelPart("said")+`[0]?.textContent === "Saved"`)
 	set("from", "07:00")
 	p.await("why that is not saved", panelPart("quiet-said")+`[0].textContent === "Choose two different times."`)
+	p.await("no confirmation", `!`+panelPart("said")+`[0]?.textContent`)
 	set("from", "22:30")
 	awaitStored(t, g, "quietHours", `{"from":"22:30","to":"07:00","timezone":"Asia/Tokyo"}`)
 	p.look("light")

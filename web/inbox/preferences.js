@@ -183,6 +183,7 @@ export class HeraldPreferences extends Base {
     this.#sheet.replaceSync(theme + css + noticeCSS);
     Object.assign(this.attachShadow({mode: 'open'}), {adoptedStyleSheets: [this.#sheet]}).append(this.#panel);
     guardDoubleClicks(this.#panel);
+    this.#quiet.node.addEventListener('input', () => say(this.#said, '')); // the new times may be invalid
   }
 
   /**

@@ -177,7 +177,7 @@ export class View {
   async #act(n, action, elsewhere) {
     if (n.id) await this.binding?.list.act(n.id, action.id);
 
-    this.announcer.node.textContent = action.label;
+    this.announcer.node.textContent = `${this.presenter.text('action-chosen')} ${action.label}`;
     this.announcer.toasts?.revise((shown) => (shown === n || (n.id && shown.id === n.id) ? undefined : shown));
     this.items.opener.follow(n, action, elsewhere);
   }
