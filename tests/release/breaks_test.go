@@ -47,7 +47,6 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Host `herald.js` beside your copy of `push.js`"},
 	{release: "0.13.0", step: "Update clients that are older than 0.13.0"},
 	{release: "0.13.0", step: `Expect the preferences panel to open on "Everywhere"`},
-	{release: "0.13.0", step: "Expect promises from the marks of `useInbox`"},
 	{release: "0.13.0", step: "Raise nginx's limits, and copy its file again"},
 	{release: "0.13.0", step: "Save calendar files as UTF-8"},
 	{release: "0.13.0", step: "Copy the email templates that you lack"},

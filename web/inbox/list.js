@@ -194,10 +194,24 @@ export class List {
    * @param {number} id
    */
   markOpened(id) {
-    if (this.snapshot.items.some((n) => n.id === id && this.#isRead(n))) return;
+    if (!this.snapshot.items.some((n) => n.id === id && this.#isRead(n))) this.mark(id, {read: true});
+  }
 
-    this.#change({type: 'state', id, read: true});
-    this.#herald.mark(id, {read: true});
+  /**
+   * Marks one notification through the client, which keeps the mark while it is offline.
+   *
+   * @param {number} id
+   * @param {{read?: boolean, archived?: boolean}} as
+   */
+  mark(id, as) {
+    this.#change({type: 'state', id, ...as});
+    this.#herald.mark(id, as);
+  }
+
+  /** @param {number} upTo is read with all older ones, whatever the filter; it is sent like a `mark` */
+  read(upTo) {
+    this.#change({type: 'read', upTo});
+    this.#herald.read(upTo);
   }
 
   /** @type {import('herald-client').Shows} */

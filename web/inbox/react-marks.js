@@ -1,48 +1,7 @@
-// The marks of useInbox. Reading and archiving go by HTTP, so that the app can tell whether the gateway has stored them.
+// What useInbox needs to mark a list that has a filter or a search.
 import {LARGEST_PAGE, NO_WORKSPACE, pages, post} from './requests.js';
 
 /** @typedef {import('./list.js').List} List */
-
-const running = /** @type {Map<number, Promise<boolean>>} */ (new Map()); // the newest mark of each id
-
-/**
- * Marks one notification, after its earlier marks, because requests may overtake each other.
- *
- * @type {typeof storeMark}
- */
-export async function markOne(list, id, as) {
-  const {herald} = list.selection();
-  const {userId} = herald;
-  const stored = running.get(id)?.then(() => herald.userId === userId && storeMark(list, id, as)) ?? storeMark(list, id, as);
-  running.set(id, stored);
-
-  await stored;
-  if (running.get(id) === stored) running.delete(id);
-
-  return stored;
-}
-
-/**
- * The list shows the mark at once, and takes it back if the gateway does not store it.
- *
- * @param {List} list
- * @param {number} id
- * @param {{read?: boolean, archived?: boolean}} as
- */
-async function storeMark(list, id, as) {
-  const {herald, items, assume} = list.selection();
-  const listed = items.filter((n) => n.id === id);
-  const mark = Object.fromEntries(Object.entries(as).filter(([, value]) => value !== undefined));
-  assume(listed, mark);
-
-  try {
-    await post(herald, 'inbox/state', {ids: [id], ...mark}, true);
-    return true;
-  } catch {
-    for (const n of listed) assume([n], {read: n.read, archived: Boolean(n.archived)});
-    return false;
-  }
-}
 
 /**
  * Marks the notifications that match the list's filter and search as read, including those that aren't loaded.
@@ -50,10 +9,12 @@ async function storeMark(list, id, as) {
  * @param {List} list
  * @param {number} [upTo] default: the newest that has arrived
  */
-export function readSelected(list, upTo) {
+export async function readSelected(list, upTo) {
   const selection = list.selection();
+  upTo ??= selection.upTo;
 
-  return storeRead(selection, upTo ?? selection.upTo).then(() => true, () => false);
+  if (selection.filtered) await storeRead(selection, upTo);
+  else list.read(upTo);
 }
 
 /**

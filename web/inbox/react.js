@@ -7,7 +7,7 @@ import {Mutes, unknownMute} from './mutes.js';
 import {Store, unknown} from './preferences/store.js';
 import {followPushes} from './pushes.js';
 import {FilteredCount, isFiltered} from './react-count.js';
-import {markOne, readSelected, seeShown} from './react-marks.js';
+import {readSelected, seeShown} from './react-marks.js';
 import {render, Slots} from './react-slots.js';
 import {Tally} from './tally.js';
 
@@ -95,10 +95,9 @@ export function useHerald(url = '/ws', options = {}) {
  * - `failed`: Whether the last attempt to load a page failed.
  * - `offline`: Whether the client has no connection and is trying to get one.
  * - `connection`: The state of the connection, as a `StateChange`.
- * - `mark(id, {read, archived})`: Changes one notification's read or archived state. It resolves to whether the
- *   gateway has stored the change. If it hasn't, as when the page is offline, `items` goes back to what it was.
- * - `read(upToId)`: Marks a notification and all older ones as read, and resolves to whether that was stored.
- * - `readAll()`: Marks all notifications as read, and resolves to whether that was stored.
+ * - `mark(id, {read, archived})`: Changes one notification's read or archived state.
+ * - `read(upToId)`: Marks a notification and all older ones as read.
+ * - `readAll()`: Marks all notifications as read.
  * - `seen()`: Tells Herald that the user has seen the list, which resets `unseen`. With a filter, it stops at the
  *   oldest unseen notification that the filter leaves out.
  * - `act(id, action)`: Records that the user has chosen one of a notification's actions (buttons).
@@ -152,11 +151,11 @@ export function useInbox(herald, {workspace, kinds, about, ref, locale, q} = {})
       search: (words) => list?.search(words),
       actions: {
         /** @param {number} id marks it, and the list's older ones, as read on all devices */
-        read: async (id) => (list ? readSelected(list, id) : false),
+        read: (id) => void (list && readSelected(list, id)),
         /** Marks everything as read. */
-        readAll: async () => (list ? readSelected(list) : false),
-        /** @type {(id: number, as: {read?: boolean, archived?: boolean}) => Promise<boolean>} marks one as read, unread, archived or not, on all devices */
-        mark: async (id, as) => (list ? markOne(list, id, as) : false),
+        readAll: () => void (list && readSelected(list)),
+        /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
+        mark: (id, as) => list?.mark(id, as),
         /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
         act: async (id, action) => (list ? list.act(id, action) : Promise.reject(new Error('There is no client.'))),
         /**

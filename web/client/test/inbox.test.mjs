@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {Emitter} from '../src/emitter.js';
 import {List} from '../../inbox/list.js';
-import {markOne, readSelected} from '../../inbox/react-marks.js';
+import {readSelected} from '../../inbox/react-marks.js';
 import '../../inbox/results.js'; // so that the list's own import reads no file
 
 /** A client whose gateway has the notifications 1 to `stored`. */
@@ -11,6 +11,7 @@ class Client extends Emitter {
   state = 'connecting';
   unread = 0;
   unseen = 0;
+  reads = [];
   marks = [];
   asked = [];
   fails = false;
@@ -40,12 +41,7 @@ class Client extends Emitter {
 
   mark(id, as) { this.marks.push([id, as]); }
   notify(id) { this.emit('notification', {id, ts: 0, message: id}); }
-
-  async request(path, {body}) {
-    const {ids: [id] = [], ...as} = JSON.parse(body);
-    this.marks.push([id, as]);
-    return {ok: !this.fails};
-  }
+  read(id) { this.reads.push(id); }
 }
 
 const settled = () => new Promise((done) => setImmediate(done));
@@ -80,19 +76,12 @@ test('reading one reads the older ones too', async () => {
   Object.assign(client, {unread: 4, unseen: 2});
   client.emit('unread', 4);
   assert.deepEqual([list.snapshot.unread, list.snapshot.unseen], [4, 2]);
-  assert.deepEqual([await readSelected(list, 3), await readSelected(list)], [true, true]);
-  assert.deepEqual(client.marks.map(([, {upTo}]) => upTo), [3, 5]);
-});
-
-test('marks that the gateway does not store are reported and taken back', async () => {
-  const {client, list} = await open(3, 0);
-  client.fails = true;
-
-  const outcomes = [markOne(list, 3, {archived: true}), markOne(list, 2, {read: true}), markOne(list, 2, {read: false}), readSelected(list)];
-  assert.deepEqual(ids(list), [2, 1]);
-
-  assert.deepEqual(await Promise.all(outcomes), [false, false, false, false]);
-  assert.deepEqual(list.selection().items.map(({id, read}) => [id, read]), [[3, false], [2, false], [1, false]]);
+  readSelected(list, 3);
+  readSelected(list, 2);
+  assert.equal(list.snapshot.readUpTo, 3);
+  readSelected(list);
+  assert.equal(list.snapshot.readUpTo, 5);
+  assert.deepEqual(client.reads, [3, 2, 5]);
 });
 
 test('a view that cannot be fetched lists what the page has, until the next connection', async () => {
@@ -124,8 +113,8 @@ const frame = (client, type, id, more) => client.emit('frame', {type, id, unread
 
 test('each notification has its own state, an update stays in place, and a recall removes it', async () => {
   const {client, list} = await open(5);
-  markOne(list, 4, {read: true});
-  markOne(list, 2, {archived: true});
+  list.mark(4, {read: true});
+  list.mark(2, {archived: true});
   assert.deepEqual(client.marks, [[4, {read: true}], [2, {archived: true}]]);
   frame(client, 'state', 4, {read: true, archived: false});
   frame(client, 'state', 1, {read: false, archived: true});
@@ -149,7 +138,7 @@ test('what changes while a page is on its way is not lost', async () => {
 
 test('an older page that is asked for while another is on its way comes after it', async () => {
   const {client, list} = await open(50);
-  markOne(list, 45, {archived: true});
+  list.mark(45, {archived: true});
   frame(client, 'state', 45, {read: false, archived: false}); // another device restores it
   list.older();
   await settled();
@@ -164,7 +153,7 @@ test('there are lists of what is unread and of what is archived', async () => {
   client.notify(31);
   await settled();
   assert.deepEqual([client.only, ids(list).length, ids(list)[0]], [{archived: true}, 20, 30]);
-  markOne(list, 30, {archived: false});
+  list.mark(30, {archived: false});
   frame(client, 'state', 29, {read: true, archived: false});
   assert.equal(ids(list)[0], 28);
   frame(client, 'state', 3, {read: true, archived: true}); // below what is listed
@@ -178,7 +167,7 @@ test('there are lists of what is unread and of what is archived', async () => {
   list.show('unread');
   await settled();
   assert.deepEqual(client.only, {unread: true});
-  markOne(list, 30, {read: true});
+  list.mark(30, {read: true});
   assert.equal(ids(list)[0], 30, 'what has been read stays until the list is shown again');
 });
 
@@ -246,7 +235,7 @@ test('what was marked as unread stays so when older ones are loaded', async () =
   const {client, list} = await open(30);
   client.emit('read', {upTo: 30});
   client.position = 30;
-  markOne(list, 29, {read: false});
+  list.mark(29, {read: false});
   await list.older();
   assert.deepEqual([ids(list).length, list.snapshot.items[1].read], [30, false]);
 });
@@ -339,7 +328,7 @@ test('a gap drops the items that a restore has lost', async () => {
 
 test('a rewind reloads the list and its read position', async () => {
   const {client, list} = await open(3, 2);
-  markOne(list, 3, {archived: true});
+  list.mark(3, {archived: true});
   client.position = 1;
   client.emit('rewind', {read: 1});
   await settled();
@@ -413,5 +402,5 @@ test('readAll marks the results of a search, listed or not', async (t) => {
   await respond([25], 20);
   await respond([], 10);
   await respond([3]);
-  assert.deepEqual(marked, [25, 3]);
+  assert.deepEqual([marked, client.reads], [[25, 3], []]);
 });

@@ -85,8 +85,9 @@ test('"mark all read" in a preview covers what it shows', async () => {
   const {list, respond} = await visit();
   await respond([102, 101]);
   await readSelected(list);
+  current().hello({last: 103});
 
-  assert.equal(world.requests.at(-1).body, '{"upTo":102}');
+  assert.deepEqual(current().sent.filter(({type}) => type === 'read'), [{type: 'read', upTo: 102}]);
 });
 
 test('reconnect() removes the preview', async () => {

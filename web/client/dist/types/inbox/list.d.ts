@@ -175,6 +175,18 @@ export declare class List<Message = any> {
      * @param {number} id
      */
     markOpened(id: number): void;
+    /**
+     * Marks one notification through the client, which keeps the mark while it is offline.
+     *
+     * @param {number} id
+     * @param {{read?: boolean, archived?: boolean}} as
+     */
+    mark(id: number, as: {
+        read?: boolean;
+        archived?: boolean;
+    }): void;
+    /** @param {number} upTo is read with all older ones, whatever the filter; it is sent like a `mark` */
+    read(upTo: number): void;
     /** @returns {Selection} */
     selection(): Selection;
     /**

@@ -41,10 +41,9 @@ export declare function useHerald<Message = any>(url?: string, options?: import(
  * - `failed`: Whether the last attempt to load a page failed.
  * - `offline`: Whether the client has no connection and is trying to get one.
  * - `connection`: The state of the connection, as a `StateChange`.
- * - `mark(id, {read, archived})`: Changes one notification's read or archived state. It resolves to whether the
- *   gateway has stored the change. If it hasn't, as when the page is offline, `items` goes back to what it was.
- * - `read(upToId)`: Marks a notification and all older ones as read, and resolves to whether that was stored.
- * - `readAll()`: Marks all notifications as read, and resolves to whether that was stored.
+ * - `mark(id, {read, archived})`: Changes one notification's read or archived state.
+ * - `read(upToId)`: Marks a notification and all older ones as read.
+ * - `readAll()`: Marks all notifications as read.
  * - `seen()`: Tells Herald that the user has seen the list, which resets `unseen`. With a filter, it stops at the
  *   oldest unseen notification that the filter leaves out.
  * - `act(id, action)`: Records that the user has chosen one of a notification's actions (buttons).
@@ -75,14 +74,11 @@ export declare function useInbox<Message = any>(herald: Herald<Message> | undefi
     connection: import('herald-client').StateChange;
     unreadHere: number;
     /** @param {number} id marks it, and the list's older ones, as read on all devices */
-    read: (id: number) => Promise<boolean>;
+    read: (id: number) => undefined;
     /** Marks everything as read. */
-    readAll: () => Promise<boolean>;
-    /** @type {(id: number, as: {read?: boolean, archived?: boolean}) => Promise<boolean>} marks one as read, unread, archived or not, on all devices */
-    mark: (id: number, as: {
-        read?: boolean;
-        archived?: boolean;
-    }) => Promise<boolean>;
+    readAll: () => undefined;
+    /** @type {List['mark']} marks one as read, unread, archived or not, on all devices */
+    mark: List['mark'];
     /** @type {List['act']} completes one of a notification's actions; rejects if it was not stored */
     act: List['act'];
     /**
