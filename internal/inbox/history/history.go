@@ -82,7 +82,7 @@ type Event struct {
 
 	Times int `json:"times,omitempty"` // how often it has happened in a row, if more than once
 
-	Resent  bool `json:"-"` // the Outcome is that of a resend
+	Resent  bool `json:"-"` // the Outcome comes from a resend
 	NoHurry bool `json:"-"` // Log.Keep may wait for further events before it writes
 }
 

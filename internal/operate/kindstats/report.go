@@ -48,7 +48,7 @@ type Kind struct {
 	Label string `json:"label,omitempty"`
 
 	Stored    int `json:"stored"`
-	EmailOnly int `json:"emailOnly"` // those of Stored that are in no inbox, and so are never read
+	EmailOnly int `json:"emailOnly"` // the stored notifications that are in no inbox, and so are never read
 	Read      int `json:"read"`
 	Emailed   int `json:"emailed"` // notifications whose last email was accepted, and has not bounced
 	Failed    int `json:"failed"`  // notifications whose last email was rejected, bounced or given up; see lacksAddress

@@ -16,7 +16,7 @@ import (
 // button, because that device would get it again.
 func failuresPage(w http.ResponseWriter, _ *http.Request) { sendPage(w, web.Failures()) }
 
-// failureList is the body of /failures.json: that of the API's GET /failures, with what the page adds. It also lists
+// failureList is the body of /failures.json. It extends the response of GET /failures, and also lists
 // the emails that were skipped because their address had bounced.
 type failureList struct {
 	Failures  []explain.FollowUp `json:"failures"`
