@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 
 	"herald/internal/delivery"
@@ -106,7 +107,7 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 	}
 
 	missed := MissedNotification{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
-	missed.At = s.endedAt()
+	missed.At = cmp.Or(s.endedAt(), int64(a.resendAs)) // a discarded email has no time until its turn comes
 
 	if s.Reason == delivery.Discarded {
 		m.Discarded = withOlder(m.Discarded, missed)
