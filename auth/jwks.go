@@ -324,13 +324,14 @@ func parseJWK(raw json.RawMessage, issuer string) (jwtKey, error) {
 	if err := json.Unmarshal(raw, &m); err != nil {
 		return jwtKey{}, err
 	}
-	signs := (m.USE == "" || m.USE == jwkset.UseSig) && (len(m.KEYOPS) == 0 || slices.Contains(m.KEYOPS, jwkset.KeyOpsVerify))
+	signs := (m.USE == "" || m.USE == jwkset.UseSig) && (len(m.KEYOPS) == 0 || slices.Contains(m.KEYOPS, jwkset.KeyOpVerify))
 	if !signs || m.KTY == jwkset.KtyOct || m.D != "" || len(m.KID) > maxKeyIDBytes {
 		return jwtKey{}, errJWK
 	}
 	// Certificates are not verified, and their URLs are never fetched.
 	m.X5C, m.X5U, m.X5T, m.X5TS256 = nil, "", "", ""
-	k, err := jwkset.NewJWKFromMarshal(m, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{})
+	m.USE, m.KEYOPS = "", nil // checked above; the library would also reject harmless extra operations
+	k, err := jwkset.NewJWKFromMarshal(m, jwkset.JWKReadOptions{})
 	if err != nil {
 		return jwtKey{}, err
 	}

@@ -60,11 +60,11 @@ func keySetOf(t *testing.T, key crypto.PublicKey, more string) string {
 
 func jwkOf(t *testing.T, key any, more string) string {
 	t.Helper()
-	k, err := jwkset.NewJWKFromKey(key, jwkset.JWKOptions{Marshal: jwkset.JWKMarshalOptions{Private: true}})
+	k, err := jwkset.NewJWKFromKey(key, jwkset.JWKOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := k.Marshal()
+	m := k.MarshalPrivate()
 	m.ALG = "" // the library sets it; a test case sets alg in more, or omits it
 	b, err := json.Marshal(m)
 	if err != nil {

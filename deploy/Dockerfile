@@ -1,6 +1,6 @@
 # The newest patch of the Go release in go.mod. Build with --pull, or Docker reuses an older one.
 # It compiles for other processors without emulating them.
-FROM --platform=$BUILDPLATFORM golang:1.26-alpine AS build
+FROM --platform=$BUILDPLATFORM golang:1.27-alpine AS build
 RUN mkdir /empty && mkdir -m 1777 /empty/tmp
 WORKDIR /src
 COPY go.mod go.sum ./

@@ -33,5 +33,5 @@ git archive "$commit" | tar -x -C "$release"
 PACKAGES=${RELEASE_PACKAGES:-${PACKAGES:-}} measure "$release" artefacts/bench-release.txt
 measure . artefacts/bench.txt
 
-go run golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da \
+go run golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68 \
 	"$version=artefacts/bench-release.txt" now=artefacts/bench.txt

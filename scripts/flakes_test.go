@@ -30,7 +30,7 @@ func TestFlakesCountsFailuresByTest(t *testing.T) {
 	t.Setenv("JOBS", "1")
 
 	dir := t.TempDir()
-	write(t, dir, "go.mod", "module m\n\ngo 1.26\n")
+	write(t, dir, "go.mod", "module m\n\ngo 1.27\n")
 	write(t, filepath.Join(dir, "a", "same"), "a_test.go", failsTwice)
 	write(t, filepath.Join(dir, "b", "same"), "b_test.go", crashes)
 

@@ -23,7 +23,7 @@ func runGotest(t *testing.T, runs, bodies []string) (output string, code int) {
 	t.Helper()
 	redistest.Require(t, "go")
 	dir := t.TempDir()
-	write(t, dir, "go.mod", "module m\n\ngo 1.26\n")
+	write(t, dir, "go.mod", "module m\n\ngo 1.27\n")
 	for i, body := range bodies {
 		name := string(rune('a' + i))
 		write(t, filepath.Join(dir, name), name+"_test.go", "package "+name+"\n"+body)

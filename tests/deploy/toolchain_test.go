@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// goRelease is the Go release of go.mod without its patch, such as 1.26.
+// goRelease is the Go release of go.mod without its patch, such as 1.27.
 func goRelease(t *testing.T) string {
 	t.Helper()
 	return regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(read(t, "../../go.mod"))[1]
