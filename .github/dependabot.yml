@@ -14,6 +14,11 @@ updates:
   - package-ecosystem: npm
     directories: ["/web/client", "/scripts/lint", "/examples/team", "/examples/channels", "/examples/bookings", "/examples/realtime", "/site"]
     schedule: {interval: weekly}
+    ignore:
+      - dependency-name: emulate
+        versions: ["1.0.2"] # an older, unrelated package of the same name
+      - dependency-name: "@types/node" # follows the Node.js that we require
+        update-types: ["version-update:semver-major"]
     groups:
       npm: {patterns: ["*"]}
   - package-ecosystem: docker

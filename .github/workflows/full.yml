@@ -11,13 +11,13 @@ jobs:
     runs-on: ubuntu-latest
     # Debian, because scripts/deps.sh installs with apt-get; as root, because a test uses chroot.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --shm-size=1g
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v3 # for what Debian lacks
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -34,7 +34,7 @@ jobs:
         topology: ["", sentinel, cluster]
     runs-on: ubuntu-latest
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --shm-size=1g
     timeout-minutes: 60
     env:
@@ -42,7 +42,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -51,7 +51,7 @@ jobs:
   kvrocks:
     runs-on: ubuntu-latest
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
@@ -64,13 +64,13 @@ jobs:
   soak:
     runs-on: ubuntu-latest
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --shm-size=1g
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

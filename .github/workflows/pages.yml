@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: actions/configure-pages@v6
         id: pages
       - run: make site

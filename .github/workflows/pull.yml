@@ -19,14 +19,14 @@ jobs:
     runs-on: ubuntu-latest
     # Debian, because scripts/deps.sh installs with apt-get; as root, because a test uses chroot.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --shm-size=1g
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0} # a test compares the last release's archive with its commit
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v3 # for what Debian lacks
         with: {init-shell: none}
       - uses: actions/cache@v6

@@ -13,5 +13,5 @@ jobs:
       - uses: actions/setup-go@v7
         with: {go-version-file: go.mod} # the minimum; the other workflows use the newest patch
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - run: make quick

@@ -20,9 +20,9 @@ jobs:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v7
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - run: make quick
       - run: make chart
       - run: make release

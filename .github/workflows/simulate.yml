@@ -10,12 +10,12 @@ jobs:
   simulate:
     runs-on: ubuntu-latest
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: {node-version: 22}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

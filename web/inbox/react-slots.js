@@ -78,12 +78,10 @@ function Item({renderer, n}) {
   return isValidElement(drawn) || typeof drawn === 'string' ? drawn : plain(n);
 }
 
-/**
- * An error boundary, so that one unexpected message cannot unmount the app.
- *
- * @extends {Component<{n: Notification, children?: import('react').ReactNode}, {n?: Notification, failed?: boolean}>}
- */
-class Guard extends Component {
+/** @typedef {typeof Component<{n: Notification, children?: import('react').ReactNode}, {n?: Notification, failed?: boolean}>} GuardBase */
+
+/** An error boundary, so that one unexpected message cannot unmount the app. */
+class Guard extends /** @type {GuardBase} */ (Component) {
   state = /** @type {{n?: Notification, failed?: boolean}} */ ({});
 
   static getDerivedStateFromError() { return {failed: true}; }

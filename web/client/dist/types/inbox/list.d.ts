@@ -187,6 +187,8 @@ export declare class List<Message = any> {
     }): void;
     /** @param {number} upTo is read with all older ones, whatever the filter; it is sent like a `mark` */
     read(upTo: number): void;
+    /** @type {import('herald-client').Shows} */
+    shows(n: import("herald-client").Labels): boolean | undefined;
     /** @returns {Selection} */
     selection(): Selection;
     /**

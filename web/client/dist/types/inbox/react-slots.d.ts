@@ -1,3 +1,4 @@
+import { Component } from 'react';
 export type Notification = import('herald-client').Notification;
 export type Renderer = (n: Notification) => ReturnType<import('./content.js').Renderer> | import('react').ReactElement | null;
 export type Filled = {
@@ -27,3 +28,10 @@ export declare function Slots({ element, renderers }: {
     slot: string;
     key: string;
 }, HTMLElement>[];
+export type GuardBase = typeof Component<{
+    n: Notification;
+    children?: import('react').ReactNode;
+}, {
+    n?: Notification;
+    failed?: boolean;
+}>;
