@@ -14,7 +14,7 @@ func TestShedClosesTheOldestSocketsAtAnEvenRate(t *testing.T) {
 		h := New(Options{Ping: time.Hour, CloseWithin: time.Hour})
 		defer h.Close()
 
-		w := &timedFraming{lineFraming: lineFraming{answers: true}}
+		w := &timedFraming{answers: true}
 		sockets := make([]*Socket, 10)
 		for i := range sockets {
 			sockets[i] = h.NewSocket(fmt.Sprint("u", i), "", w, newPipe())

@@ -47,7 +47,7 @@ func (g *Gateway) workspaceName(ctx context.Context, userID, id string) (string,
 
 func (g *Gateway) hasNotificationIn(ctx context.Context, userID, workspace string) (bool, error) {
 	sel := &notify.Selection{Workspace: workspace, Exact: true}
-	page, err := g.broker.Boxes().List(ctx, userID, inbox.Query{Filter: inbox.Filter{Selection: sel}, Limit: 1})
+	page, err := g.broker.Boxes().List(ctx, userID, inbox.Query{Selection: sel, Limit: 1})
 
 	return err == nil && len(page.Items) > 0, err
 }

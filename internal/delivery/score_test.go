@@ -7,7 +7,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/queue/delayed"
 	"herald/internal/redis/redisx"
 )
 
@@ -38,7 +37,7 @@ func TestScoresKeepTheirStoredFormatThroughAClaim(t *testing.T) {
 }
 
 func TestScoreOfANewItem(t *testing.T) {
-	it := Item{Entry: delayed.Entry{Added: 1798000000001}, Rank: 2}
+	it := Item{Added: 1798000000001, Rank: 2}
 	if got := it.score(); got != "2.1798000000001" {
 		t.Errorf("without a flow: %s", got)
 	}

@@ -54,7 +54,7 @@ func ParsePostponed(userID, member string) (channel string, it Item) {
 	rank, _ := strconv.Atoi(fields[1])
 	added, _ := strconv.ParseInt(fields[2], 10, 64)
 
-	return fields[0], Item{Entry: delayed.Entry{UserID: userID, Added: added, Text: fields[3]}, Rank: Rank(rank)}
+	return fields[0], Item{UserID: userID, Added: added, Text: fields[3], Rank: Rank(rank)}
 }
 
 // MaxWaiting limits how many entries Waiting reads from each queue.

@@ -14,10 +14,10 @@ func TestLateDecisionDoesNotReplaceAFinalOutcome(t *testing.T) {
 		return outcome{attempts: []delivery.Outcome{{Result: result}}}
 	}
 	skip := func(reason string) outcome {
-		return outcome{Decision: delivery.Decision{Action: delivery.Skip, Reason: reason}, receivers: everyReceiver}
+		return outcome{Action: delivery.Skip, Reason: reason, receivers: everyReceiver}
 	}
 	queued := outcome{Decision: waitsForTurn, receivers: everyReceiver}
-	quiet := outcome{Decision: delivery.Decision{Action: delivery.Wait, Reason: delivery.QuietHours}, receivers: everyReceiver}
+	quiet := outcome{Action: delivery.Wait, Reason: delivery.QuietHours, receivers: everyReceiver}
 
 	inOffices(t, func(o *office) {
 		ch := named(o.f.channels, "pager")

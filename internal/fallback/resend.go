@@ -198,8 +198,8 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 
 	entry := delayed.Entry{UserID: userID, Added: marker[1]}
 	entry.Text = sendpolicy.QueueEntry{
-		Fallback: notify.Fallback{Unless: notify.FallbackRead, Via: []string{it.Channel.Name}},
-		Urgency:  it.Urgency, Resend: it.Resend, Reference: broker.KnownReference(entry, it.ID),
+		Unless: notify.FallbackRead, Via: []string{it.Channel.Name},
+		Urgency: it.Urgency, Resend: it.Resend, Reference: broker.KnownReference(entry, it.ID),
 	}.Text()
 
 	source := delivery.SourceOf(it.Labels)

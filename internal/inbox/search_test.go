@@ -37,7 +37,7 @@ func TestSearchContinuesAfterItsBound(t *testing.T) {
 		for _, q := range []inbox.Query{
 			{},
 			{From: notify.MaxID, NewestFirst: true},
-			{Filter: inbox.Filter{Kind: "order"}},
+			{Kind: "order"},
 		} {
 			q.Search, q.Limit = "needle", 20
 			if got, pages := searchAll(t, b, q); !slices.Equal(got, want) || pages != 3 {

@@ -86,7 +86,7 @@ func (s *Store) read(ctx context.Context, call redisx.Call) (Snapshot, error) {
 	now := numbers[0]
 	until := func(ms int64) time.Duration { return time.Duration(max(ms-now, 0)) * time.Millisecond }
 
-	snapshot := Snapshot{Message: Message{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3]}}
+	snapshot := Snapshot{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3]}
 	snapshot.Text, _ = reply[1].(string)
 
 	for _, score := range listOf[int64](reply[2]) {

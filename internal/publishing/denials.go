@@ -48,8 +48,7 @@ func (d *denials) record(client string, out Outcome, err error) {
 		return
 	}
 
-	var over *WorkspaceError
-	if errors.As(err, &over) {
+	if over, ok := errors.AsType[*WorkspaceError](err); ok {
 		if d.workspaces.allow(over.Workspace) {
 			d.log.Warn("a workspace is over its rate limit", "workspace", over.Workspace, "key", client, "limit", over.Decision.Limit.String())
 		}

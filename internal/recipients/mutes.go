@@ -32,7 +32,7 @@ func MuteMember(t notify.Thing) string { return t.Workspace + "\t" + t.About }
 func muteOf(member string, score float64) Mute {
 	workspace, about, _ := strings.Cut(member, "\t")
 
-	return Mute{Thing: notify.Thing{About: about, Workspace: workspace}, At: int64(score)}
+	return Mute{About: about, Workspace: workspace, At: int64(score)}
 }
 
 // SetMute mutes or unmutes a resource, and announces the change to the user's open connections. Muting fails with a

@@ -51,7 +51,7 @@ func TestNextDigest(t *testing.T) {
 		}
 
 		zone := mustZone(t, c.zone)
-		choice := Choice{Document: Document{DigestAt: c.digestAt}, now: now}
+		choice := Choice{DigestAt: c.digestAt, now: now}
 		wall := choice.NextDigest(c.schedule, zone, now.Add(c.lasts))
 
 		if got := InZone(wall, zone).Format(layout); got != c.want {
@@ -68,7 +68,7 @@ func TestEveryDayHasOneDigest(t *testing.T) {
 		for _, digestAt := range []string{"00:00", "01:30", "01:45", "02:00", "02:15", "23:30"} {
 			zone := mustZone(t, name)
 			next := func(now time.Time) time.Time {
-				choice := Choice{Document: Document{DigestAt: digestAt}, now: now}
+				choice := Choice{DigestAt: digestAt, now: now}
 				return choice.NextDigest(Daily, zone, now.AddDate(1, 0, 0))
 			}
 

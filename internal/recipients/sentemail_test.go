@@ -46,7 +46,7 @@ func TestDailyNeverMeansMoreEmail(t *testing.T) {
 }
 
 func TestDailyDoesNotShortenAPublishersDigest(t *testing.T) {
-	choice := Choice{Document: Document{EmailSchedule: map[string]string{"b": Immediate}}}
+	choice := Choice{EmailSchedule: map[string]string{"b": Immediate}}
 
 	got := choice.dailyChanges(SentEmail{Kinds: []string{"a", "b"}, LongDigest: true})
 	if !maps.Equal(got, map[string]string{"b": Daily}) {

@@ -11,7 +11,6 @@ import (
 	"herald/internal/base/dataurl"
 	"herald/internal/channel/email"
 	"herald/internal/delivery"
-	"herald/internal/notify"
 	"herald/web"
 )
 
@@ -36,7 +35,7 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 	source, comment := web.EmailPreview()
 
 	var page emailPreviewPage
-	page.Given = email.Content{HTML: comment, EmailFields: notify.EmailFields{FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}}
+	page.Given = email.Content{HTML: comment, FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}
 
 	if c.Method() == fiber.MethodPost {
 		page.Given.HTML = dataurl.Empty(strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n"))

@@ -95,7 +95,7 @@ func (n *network) relay(client net.Conn, target string, shard int) {
 		return
 	}
 
-	l := &link{route: route{node: -1, shard: shard}, client: client, server: server}
+	l := &link{node: -1, shard: shard, client: client, server: server}
 
 	n.mu.Lock()
 	defer n.mu.Unlock()

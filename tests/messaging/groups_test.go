@@ -44,7 +44,7 @@ func TestRecallInALongGroupIsTrue(t *testing.T) {
 
 		warning := `{"recalled":0,"warnings":["a group counts events that it no longer holds`
 		s.publish("text-0", `"userId":"bo","about":"mixed","kind":"comment"`+inOneGroup)
-		for _, kind := range strings.Fields("mention comment comment comment comment comment comment") {
+		for kind := range strings.FieldsSeq("mention comment comment comment comment comment comment") {
 			s.publish("text-0", fmt.Sprintf(`"userId":"bo","about":"mixed","kind":%q`, kind)+inOneGroup)
 		}
 		s.call("DELETE", "/notifications?about=mixed&kind=mention", "", warning)

@@ -79,7 +79,7 @@ type part struct {
 // split returns the halves of a batch. complete is false if the parts do not say all that the batch says.
 func (b *batch) split() (parts []part, complete bool) {
 	add := func(data map[string]any, frames ...json.RawMessage) {
-		p := part{Event: Event{Type: b.Type, UserID: b.Data.UserID, Time: b.Timestamp, Data: data}}
+		p := part{Type: b.Type, UserID: b.Data.UserID, Time: b.Timestamp, Data: data}
 		for _, frame := range frames {
 			p.listed = append(p.listed, idOf(frame))
 		}

@@ -17,9 +17,9 @@ import (
 func TestDiscardCoversExactlyItsSelection(t *testing.T) {
 	fields := map[string]string{}
 	for _, d := range []Discard{
-		{Selector: Selector{Workspace: "acme", Kind: "assigned"}, Since: 10},
-		{Selector: Selector{Workspace: "beta", AllKinds: true}},
-		{Selector: Selector{AllWorkspaces: true, Kind: "security"}},
+		{Workspace: "acme", Kind: "assigned", Since: 10},
+		{Workspace: "beta", AllKinds: true},
+		{AllWorkspaces: true, Kind: "security"},
 		{},
 	} {
 		fields[d.field()] = "20"
@@ -54,7 +54,7 @@ func TestOnlyAnOldDiscardMakesRoom(t *testing.T) {
 	rdb := redistest.Start(t).Client()
 	s := New(rdb, redisx.Keyspace{}, time.Minute, nil)
 
-	of := func(i int) Discard { return Discard{Selector: Selector{Workspace: fmt.Sprint(i)}} }
+	of := func(i int) Discard { return Discard{Workspace: fmt.Sprint(i)} }
 
 	fields := map[string]any{of(0).field(): time.Now().Add(-MinKept - time.Hour).UnixMilli()}
 	for i := 1; i < MaxDiscards; i++ {

@@ -78,7 +78,7 @@ func (c *Candidate) messageVerdict(due []*Item) *Verdict {
 	// those, so any due event is enough.
 	justifies := func(it *Item) bool { return c.group.Forgotten > 0 || !c.onlyQuotes(c.group, it.Event) }
 	if !slices.ContainsFunc(due, justifies) {
-		return &Verdict{Decision: delivery.Decision{Action: delivery.Skip, Reason: Cancelled}, Item: due[len(due)-1], Group: c.group}
+		return &Verdict{Action: delivery.Skip, Reason: Cancelled, Item: due[len(due)-1], Group: c.group}
 	}
 
 	soonest := slices.MinFunc(due, func(a, b *Item) int { return cmp.Compare(a.schedulePeriod(), b.schedulePeriod()) })

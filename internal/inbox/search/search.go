@@ -24,7 +24,7 @@ type Words []string
 // literally. No character has a special meaning.
 func Parse(query string) Words {
 	var words []string
-	for _, word := range strings.Fields(fold(strings.Map(separate, query))) {
+	for word := range strings.FieldsSeq(fold(strings.Map(separate, query))) {
 		word = trimPunctuation(word)
 		if word != "" {
 			words = append(words, word)

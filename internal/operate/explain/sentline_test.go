@@ -15,9 +15,9 @@ func TestAShortLineReadsAsAnOutcome(t *testing.T) {
 
 	for _, id := range []notify.ID{at - 600_000, at, at + 5} { // an id may be ahead of its time
 		for _, want := range []inbox.Record{
-			{Delivery: inbox.Delivery{Channel: "email"}, Address: "0123456789ab"},
-			{Delivery: inbox.Delivery{Channel: "webpush", Subscription: "laptop"}},
-			{Delivery: inbox.Delivery{Channel: "webhook"}},
+			{Channel: "email", Address: "0123456789ab"},
+			{Channel: "webpush", Subscription: "laptop"},
+			{Channel: "webhook"},
 		} {
 			want.Outcome, want.At = inbox.DeliverySent, at
 			line := lineOf(history.Event{

@@ -11,7 +11,7 @@ import (
 )
 
 func TestDiscardAcceptsValuesAsProgramsWriteThem(t *testing.T) {
-	want := sendcontrol.Discard{Selector: sendcontrol.Selector{Workspace: "7"}, Before: 1700000600000}
+	want := sendcontrol.Discard{Workspace: "7", Before: 1700000600000}
 
 	for _, body := range []string{
 		`{"workspace":"7","kind":null,"before":1700000600000}`,

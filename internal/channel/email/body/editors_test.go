@@ -111,7 +111,7 @@ func TestLongHighlightedCodeIsComplete(t *testing.T) {
 func TestBlocksNeedNeitherPaddingNorScrolling(t *testing.T) {
 	got := render("<ul><li>a</ul><blockquote>b</blockquote><pre>\tc</pre><details>d</details><table>" + strings.Repeat("<td>cell", 6)).HTML
 
-	for _, tag := range strings.Split(got, "<") {
+	for tag := range strings.SplitSeq(got, "<") {
 		isPadded := strings.Contains(tag, "padding") && !strings.Contains(tag, "padding:0") && !strings.Contains(tag, "cellpadding")
 		if (isPadded && !strings.HasPrefix(tag, "td")) || strings.Contains(tag, "overflow") || strings.Contains(tag, "\t") {
 			t.Errorf("<%s", tag)

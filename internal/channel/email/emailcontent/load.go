@@ -89,14 +89,12 @@ func contentOf(fields []any, frame string) delivery.EmailContent {
 	}
 
 	return delivery.EmailContent{
-		HTML: v.HTML,
-		Text: v.Text,
-		EmailFields: notify.EmailFields{
-			Subject:  cmp.Or(own.Subject, v.Subject),
-			FromName: cmp.Or(own.FromName, common.FromName),
-			ReplyTo:  cmp.Or(own.ReplyTo, common.ReplyTo),
-			Headers:  common.HeadersWith(own),
-		},
+		HTML:        v.HTML,
+		Text:        v.Text,
+		Subject:     cmp.Or(own.Subject, v.Subject),
+		FromName:    cmp.Or(own.FromName, common.FromName),
+		ReplyTo:     cmp.Or(own.ReplyTo, common.ReplyTo),
+		Headers:     common.HeadersWith(own),
 		Attachments: attachmentsOf(fields[5], fields[6]),
 
 		Gone:  !exists,
