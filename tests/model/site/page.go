@@ -94,7 +94,7 @@ type browser struct {
 
 func (s *Site) startBrowser() {
 	cmd := exec.Command(redistest.Require(s.t, "node"),
-		"--no-warnings", "--experimental-vm-modules", "--experimental-websocket", "--input-type=module", "--eval", browserScript)
+		"--no-warnings", "--experimental-vm-modules", "--input-type=module", "--eval", browserScript)
 	in, lines := childtest.Start(s.t, cmd)
 	lines.Buffer(nil, 64<<20)
 

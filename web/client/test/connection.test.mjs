@@ -634,15 +634,9 @@ test('an outage does not change the transport', async () => {
   assert.equal(world.sockets.length, 9);
 });
 
-test('the small client says that the runtime has no WebSocket', async () => {
-  const run = await start({WebSocket: undefined}, class extends Core {
-    constructor(url, options) {
-      const {WebSocket} = globalThis;
-      delete globalThis.WebSocket;
-      super(url, options);
-      if (WebSocket) queueMicrotask(() => { globalThis.WebSocket = WebSocket; });
-    }
-  });
+test('the small client says that the runtime has no WebSocket', async (t) => {
+  t.mock.property(globalThis, 'WebSocket', undefined);
+  const run = await start({WebSocket: undefined}, Core);
   assert.equal(run.state().reason, 'This runtime has no WebSocket.');
 });
 

@@ -71,6 +71,8 @@ export function controlPage() {
     globalThis.document = world.page;
     globalThis.addEventListener = world.page.addEventListener.bind(world.page);
     globalThis.removeEventListener = world.page.removeEventListener.bind(world.page);
+    mock.getter(globalThis, 'navigator', () => ({})); // with Node's Web Locks, the clients would share a connection
+    sessionStorage.clear();
     mock.timers.enable({apis: ['setTimeout', 'Date'], now: START});
     mock.method(Math, 'random', () => 0.5);
     mock.method(globalThis, 'fetch', async (url, init) => {
