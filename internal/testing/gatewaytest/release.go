@@ -238,10 +238,11 @@ func (r Release) Go(t testing.TB, command string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-var requirement = regexp.MustCompile(`(?m)^\t(\S+) v\S+`)
+var requirement = regexp.MustCompile(`(?m)^\t(\S+) (v\d+)\S+`)
 
 // useTodaysModules gives the release the checkout's versions of its dependencies, which are compiled
-// already. It keeps its own version of those that the checkout no longer needs, unless the others need a later one.
+// already. It keeps its own version of those that the checkout no longer needs, unless the others need a later one,
+// and of those that have a new major version.
 func (r Release) useTodaysModules(dir string) error {
 	oldMod, err1 := os.ReadFile(filepath.Join(dir, "go.mod"))
 	oldSum, err2 := os.ReadFile(filepath.Join(dir, "go.sum"))
@@ -253,6 +254,8 @@ func (r Release) useTodaysModules(dir string) error {
 	for _, m := range requirement.FindAllSubmatch(oldMod, -1) {
 		if !strings.Contains(string(mod), "\t"+string(m[1])+" ") {
 			mod = fmt.Appendf(mod, "require %s\n", m[0])
+		} else if !bytes.Contains(mod, fmt.Appendf(nil, "\t%s %s.", m[1], m[2])) {
+			mod = fmt.Appendf(mod, "replace %s => %s\n", m[1], m[0])
 		}
 	}
 
