@@ -268,8 +268,8 @@ func TestTeamApp(t *testing.T) {
 	p.await("the settings", comments+`.checked`)
 	p.run(comments + `.click()`)
 	ana := app.login("ana")
-	eventually(t, "the saved preference", func() bool { // the panel opens on the page's workspace
-		return strings.Contains(ana.get(app.gateway+"/preferences/workspaces/acme"), `"comment":{"inbox":false`)
+	eventually(t, "the saved preference", func() bool { // the panel opens on "Everywhere"
+		return strings.Contains(ana.get(app.gateway+"/preferences"), `"comment":{"inbox":false`)
 	})
 	p.look("settings-phone", "dark", 390)
 	ben.submit("/projects/roadmap/comment", "text", "Ana has muted this")

@@ -91,6 +91,8 @@ func TestIntegrationOnePersonInTwoWorkspaces(t *testing.T) {
 	press(p, "button", "The change is undone")
 	p.checkUnsubscribePage("undone")
 	p.run(`document.querySelector("main").innerHTML = sessionStorage.form`) // as in a second tab
+	press(p, "button", "The change is undone")
+	p.run(`document.querySelector("main").innerHTML = sessionStorage.form; document.querySelector("[name=undo]").value = "UNKNOWN"`)
 	press(p, "button", "time to undo has passed")
 	p.checkUnsubscribePage("expired")
 
