@@ -22,8 +22,8 @@ func playShortLives(t *testing.T, s setup, lives map[string][]step) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			g := generator{
-				setup: s}
+			g := generator{}
+			g.setup = s
 			g.add(steps...)
 			g.Steps = slices.Insert(g.Steps, 0, step{Do: setAddress, User: "ana"}, step{Do: join, User: "ana", Topic: topics[0]})
 

@@ -50,8 +50,8 @@ func play(t testing.TB, l life, options site.Options) *history {
 
 func newPlayer(t testing.TB, s setup, options site.Options) *player {
 	p := &player{
-		t:     t,
-		setup: s, People: map[string][]change{},
+		t:         t,
+		history:   history{setup: s, People: map[string][]change{}},
 		people:    map[string]person{},
 		owners:    map[string]string{},
 		pages:     map[string][]*site.Page{},
@@ -110,8 +110,8 @@ func (p *player) register(names []string) {
 
 // take performs a step, and records it if it did something.
 func (p *player) take(s step) {
-	e := entry{step: s,
-		From: p.site.Now()}
+	e := entry{step: s}
+	e.From = p.site.Now()
 	e.Body = withPauseEnd(withHours(withOrigin(s.Body, p.origin), p.people[s.User], e.From), e.From)
 	p.unsure = false
 
@@ -210,7 +210,7 @@ func (p *player) jump(d time.Duration) {
 	p.collect()
 	p.say("%s pass", d)
 
-	e := entry{Do: wait, Wait: d}
+	e := entry{step: step{Do: wait, Wait: d}}
 	e.From = p.site.Now()
 	p.site.Advance(d)
 	e.To = p.site.Now()
@@ -247,9 +247,9 @@ func (p *player) rest() {
 		return
 	}
 
-	r := rest{Bells: map[string][]item{}, Timelines: map[string][]row{}, Summaries: map[string]summary{},
+	r := rest{Bells: map[string][]item{}, Timelines: map[string][]row{}, Summaries: map[string]summary{}}
 
-		From: p.site.Now()}
+	r.From = p.site.Now()
 	p.site.Settle()
 	r.To = p.site.Now()
 

@@ -77,8 +77,8 @@ func (s *story) passWith(d time.Duration, emails ...string) {
 	s.Entries[len(s.Entries)-1].To = s.now
 
 	for _, text := range emails {
-		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text), Whole: text,
-			layout: layoutOf(text, text)}
+		m := message{At: s.moment().To, Channel: "email", User: "ana", To: "ana@example.com", Traces: tracesIn(text), Whole: text}
+		m.layout = layoutOf(text, text)
 
 		s.Messages = append(s.Messages, m)
 	}

@@ -25,9 +25,10 @@ func commentFrame(n int, about string) string {
 }
 
 func ownComment(n int) Content {
-	return Content{HTML: fmt.Sprintf("<b>Body %d.</b>", n),
+	return Content{HTML: fmt.Sprintf("<b>Body %d.</b>", n), EmailFields: notify.EmailFields{
 		Subject: fmt.Sprint("Subject ", n), FromName: fmt.Sprint("Writer", n), ReplyTo: fmt.Sprintf("r%d@example.com", n),
-		Headers: map[string]string{"X-App-Comment": fmt.Sprint("c", n), "X-App-Site": "shop"}}
+		Headers: map[string]string{"X-App-Comment": fmt.Sprint("c", n), "X-App-Site": "shop"},
+	}}
 }
 
 func storing(contents map[string]Content) Contents {
@@ -129,9 +130,9 @@ func TestTextsThatFollowLaterTakeNoRoomFromBodies(t *testing.T) {
 
 func TestUsersTextsAddNoHeader(t *testing.T) {
 	text := "Zoë =?x?\r\nBcc: eve@example.com " + strings.Repeat("語", 300)
-	content := Content{Subject: text, FromName: text, Headers: map[string]string{
+	content := Content{EmailFields: notify.EmailFields{Subject: text, FromName: text, Headers: map[string]string{
 		"X-App-A": text, "x-tag": "app", "X-Auto-Response-Suppress": "All", "List-ID": "Zoë <shop.example.com>", "List-Archive": "https://example.com/é",
-	}}
+	}}}
 
 	for locked, listID := range map[bool]string{false: "Zoë <shop.example.com>", true: ""} {
 		o := Options{Headers: "X-Tag: operator\r\n", Contents: storing(map[string]Content{"1": content}), Locked: func(string) bool { return locked }}

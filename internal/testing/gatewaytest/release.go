@@ -241,8 +241,8 @@ func (r Release) Go(t testing.TB, command string, args ...string) *exec.Cmd {
 var requirement = regexp.MustCompile(`(?m)^\t(\S+) (v\d+)\S+`)
 
 // useTodaysModules gives the release the checkout's versions of its dependencies, which are compiled
-// already. It keeps its own version of those that the checkout no longer needs, unless the others need a later one,
-// and of those that have a new major version.
+// already. The release keeps its own version of a module that has a new major version. It also keeps a module that
+// the checkout no longer needs, unless other modules need a later version.
 func (r Release) useTodaysModules(dir string) error {
 	oldMod, err1 := os.ReadFile(filepath.Join(dir, "go.mod"))
 	oldSum, err2 := os.ReadFile(filepath.Join(dir, "go.sum"))
