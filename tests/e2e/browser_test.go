@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	devpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/await"
@@ -83,6 +84,15 @@ func (b *browser) openAt(url string) *tab {
 	p := &tab{b, ctx}
 	p.do(chromedp.Navigate(url))
 	return p
+}
+
+// openWithScript goes to a page. The script runs before the page's own ones, and likewise on each later page of the tab.
+func (p *tab) openWithScript(url, script string) {
+	p.t.Helper()
+	p.do(func(ctx context.Context, _ *chromedp.Target) (v chromedp.Void, err error) {
+		_, err = chromedp.Call(ctx, devpage.AddScriptToEvaluateOnNewDocument, devpage.AddScriptToEvaluateOnNewDocumentParams{Source: script})
+		return v, err
+	}, chromedp.Navigate(url))
 }
 
 type action = chromedp.Action[chromedp.Void]

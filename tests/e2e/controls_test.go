@@ -132,13 +132,23 @@ func TestToastsDoNotCoverAnotherOpenInbox(t *testing.T) {
 func TestPauseSymbolEndsWithThePause(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "testdata")
-	p := openFocusedInbox(t, s)
+	p := startBrowser(t, s.g).openFocused("about:blank")
+
+	// Long timers are noted from the start. A short one must not be cancelled, because it may be that of a pending draw.
+	p.openWithScript(s.url+"/inbox.html", `{
+		const set = setTimeout;
+		const long = [];
+		window.setTimeout = (f, ms) => { const id = set(f, ms); if (ms >= 1000) long.push(id); return id; };
+		window.endLongTimers = () => {
+			long.forEach((id) => clearTimeout(id));
+			window.setTimeout = (f, ms) => ms >= 1000 ? 0 : set(f, ms);
+		};
+	}`)
+	p.await("a connection", pageClient+`?.state === "open"`)
 
 	// The page's clock stands still until the symbol is there, and the minutely update of the times never comes.
 	end := time.Now().Add(time.Hour).Truncate(time.Second)
-	p.run(fmt.Sprintf(`window.now = %d - 200; Date.now = () => now;
-		for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);
-		{ const set = setTimeout; window.setTimeout = (f, ms) => ms < 1000 ? set(f, ms) : 0; }`, end.UnixMilli()))
+	p.run(fmt.Sprintf(`window.now = %d - 200; Date.now = () => now; endLongTimers()`, end.UnixMilli()))
 
 	responds(t, s.g.Backend("PATCH", "/users/alice/preferences", pauseUntil(end)), 200, "")
 	p.await("the symbol", part("bell-paused")+`.length === 1`)

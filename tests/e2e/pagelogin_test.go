@@ -1,14 +1,12 @@
 package e2e
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"testing"
 
 	devtools "github.com/chromedp/cdproto/browser"
-	devpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"herald/internal/channel/push"
@@ -30,12 +28,7 @@ type sharedComputer struct {
 func newSharedComputer(t *testing.T) sharedComputer {
 	site, g, sender, _ := pushSite(t)
 	c := sharedComputer{startPushBrowser(t, g).openAt("about:blank"), site, sender, pushtest.Start(t)}
-	c.do(func(ctx context.Context, _ *chromedp.Target) (v chromedp.Void, err error) {
-		_, err = chromedp.Call(ctx, devpage.AddScriptToEvaluateOnNewDocument, devpage.AddScriptToEvaluateOnNewDocumentParams{
-			Source: fmt.Sprintf(subscribing, c.service.Subscribe().Subscription),
-		})
-		return v, err
-	}, chromedp.Navigate(site+"/inbox"))
+	c.openWithScript(site+"/inbox", fmt.Sprintf(subscribing, c.service.Subscribe().Subscription))
 	c.allowNotifications(site, devtools.PermissionSettingGranted)
 	c.run(theInbox + `.remove()`) // the one without a switch
 	g.Publish("ann", `"for Ann"`)

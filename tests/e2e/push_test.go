@@ -15,7 +15,6 @@ import (
 
 	devtools "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
-	devpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/serviceworker"
 	"github.com/chromedp/chromedp"
 
@@ -118,12 +117,7 @@ func (b *browser) openSubscribing(site, path string, device *pushtest.Browser) *
 	b.t.Helper()
 	page := b.openAt(site + "/")
 	page.run(fmt.Sprintf(`document.cookie = "sid=%s"`, b.g.CreateSession("alice").SessionID)) // a cookie is for all ports of a host
-	page.do(func(ctx context.Context, _ *chromedp.Target) (v chromedp.Void, err error) {
-		_, err = chromedp.Call(ctx, devpage.AddScriptToEvaluateOnNewDocument, devpage.AddScriptToEvaluateOnNewDocumentParams{
-			Source: fmt.Sprintf(subscribing, device.Subscription),
-		})
-		return v, err
-	}, chromedp.Navigate(site+path))
+	page.openWithScript(site+path, fmt.Sprintf(subscribing, device.Subscription))
 	return page
 }
 
