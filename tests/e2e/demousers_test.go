@@ -29,8 +29,10 @@ func (p *tab) reloadDemo() {
 	p.await("the reload", `!window.old && document.querySelectorAll(".user[aria-label]").length === 2`)
 }
 
+// commentOnCard waits for the card, because a click on its link opens it only with the later hashchange event.
 func (p *tab) commentOnCard(text string) {
 	p.t.Helper()
+	p.await("the card", visible("task"))
 	p.run(fmt.Sprintf(`document.getElementById("task-text").value = %q;
 		for (const _ of [1, 2]) document.getElementById("task-form").requestSubmit()`, text))
 }

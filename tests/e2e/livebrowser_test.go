@@ -281,6 +281,7 @@ func TestIntegrationEphemeralDataIsNotToasted(t *testing.T) {
 		%[1]s.renderers = {score: ({message}) => "Score " + message.points};
 		void import("%[2]s/inbox.js")`, theInbox, s.g.URL))
 	p.await("the inbox", theInbox+`.shadowRoot !== null`)
+	p.run(keepToasts)
 
 	s.g.PublishBody(`{"userId":"alice","ephemeral":true,"message":{"points":1}}`)
 	s.g.PublishBody(`{"userId":"alice","ephemeral":true,"kind":"score","message":{"points":2}}`)
