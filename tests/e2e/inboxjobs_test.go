@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -205,9 +206,8 @@ func checkEverydayJobs(t *testing.T, s site, p, other *tab) {
 	p.await("one action", texts("action-taken", "Accept")+` && actions === 1`)
 
 	p.clickRepeatedly(part("mute")+`[0]`, 2)
-	for _, page := range []*tab{p, other} {
-		page.await("the mute", part("muted")+`.length === 1`)
-	}
+	p.await("the mute", part("muted")+`.length === 1`)
+	other.await("the other tab's mute", part("muted")+`.length === 1`)
 
 	p.clickRepeatedly(part("read-all")+`[0]`, 2)
 	p.await("the confirmation", notice("2 marked as read"))
@@ -217,4 +217,50 @@ func checkEverydayJobs(t *testing.T, s site, p, other *tab) {
 
 	p.run(theInbox + `.herald.logout()`)
 	other.await("the logout", rowsAre()+` && `+part("notice")+`[0]?.innerText === "You are logged out"`)
+}
+
+// The gateway sends a mute's frame only to a poll that is waiting, and does not replay it.
+func TestIntegrationOtherTabsShowAMuteBetweenTwoPolls(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "testdata")
+	publishToAlice(t, s.g, `"about":"issue:1","message":"comment"`)
+
+	gateway := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.g.Addr()})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/ws" || r.URL.Path == "/events" {
+			http.NotFound(w, r)
+			return
+		}
+
+		// Only a tab's first poll arrives. The others end without frames: after an error, the client would reconnect
+		// and fetch the mutes again.
+		if r.URL.Path == "/poll" && r.Method == http.MethodGet && !r.URL.Query().Has("wait") {
+			time.Sleep(time.Second)
+			w.Header().Set("Access-Control-Allow-Origin", s.url)
+			w.Header().Set("Access-Control-Allow-Credentials", "true")
+			w.WriteHeader(http.StatusNoContent)
+			return
+		}
+
+		gateway.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+
+	b := startBrowser(t, s.g)
+	tabs := []*tab{b.openInboxAt(s, proxy.URL), b.openInboxAt(s, proxy.URL), b.openInboxAt(s, proxy.URL)}
+	inAllTabs := func(muted int) {
+		t.Helper()
+		for _, p := range tabs {
+			p.await(fmt.Sprint(muted, " muted"), fmt.Sprintf(`%s.length === 1 && %s.length === %d`, part("mute"), part("muted"), muted))
+		}
+	}
+	inAllTabs(0)
+
+	for _, p := range tabs[:2] { // the tab that polls, and one that follows it
+		p.run(part("mute") + `[0].click()`)
+		inAllTabs(1)
+
+		p.run(`void ` + theInbox + `.herald.unmute("issue:1")`)
+		inAllTabs(0)
+	}
 }

@@ -98,7 +98,7 @@ const internalToClient = [
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
   'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
-  'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'socket', 'sync',
+  'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'socket', 'supply', 'sync',
   'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 
@@ -138,8 +138,8 @@ const client = await compile('esm', {herald: 'src/bundle.js'}, clientNames, {man
 // So must on-demand.js for what it shares with inbox.js.
 const besideHerald = {plugins: [sharedBy('src/bundle.js', 'herald-client'), neighbours, shortSource]};
 const sharedWithOnDemand = [
-  'archiveRead', 'assume', 'attach', 'draw', 'drawNow', 'drawnRows', 'drawSoon', 'extras', 'filtered', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate',
-  'readAll', 'revise', 'selection', 'stacked',
+  'archiveRead', 'assume', 'attach', 'draw', 'drawNow', 'drawnRows', 'drawSoon', 'enter', 'extras', 'filtered', 'hasMore', 'hasUnlisted', 'node', 'opener', 'outdate',
+  'readAll', 'restart', 'revise', 'selection', 'stacked',
 ];
 const inbox = await compile('esm', {inbox: '../inbox/inbox.js'}, [
   'cleared', 'connection', 'current', 'markOpened', 'offerSearch', 'pageSize', 'pending', 'pictured', 'readUpTo', 'reset', 'scope', 'searchLoading', 'toasts', 'translate',

@@ -10,6 +10,7 @@ export const MESSAGE_TIME = 200;
  *     leader → all   {state, lost, hello, at, toasts, credentials}   its status has changed, or a tab has asked
  *     leader → all   {frame, at}                a frame; `at` is the leader's position before it
  *     tab → leader   {ask} or {send: frame}
+ *     tab → leader   {caused: frame}            its request has caused a frame, which a leader that polls may miss
  *     tab → leader   {live}                     it watches live resources, so the leader must load live.js
  *     tab ↔ leader   {echo, leads}              the other side returns it as {echoed, to}
  *     tab → all      {lost}                     the gateway has ended the session of this tab's connection

@@ -221,7 +221,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
    *   has no workspace.
    */
-  async mute(about, options) { await this.#setMute('PUT', about, options); }
+  mute(about, options) { return this.#setMute('PUT', about, options); }
 
   /**
    * Unmutes a resource, so that the user gets notifications about it again.
@@ -230,7 +230,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
    *   has no workspace.
    */
-  async unmute(about, options) { await this.#setMute('DELETE', about, options); }
+  unmute(about, options) { return this.#setMute('DELETE', about, options); }
 
   /**
    * Fetches one page of the resources that the user has muted, newest first. It resolves to `{mutes, next}`, where
@@ -252,8 +252,16 @@ export class Client extends Emitter {
    * @param {string|number} about
    * @param {{workspace?: string}} [options]
    */
-  #setMute(method, about, {workspace} = {}) {
-    return this.#tab.api.ask('inbox/mutes', {about, workspace: workspace || []}, undefined, method);
+  async #setMute(method, about, {workspace} = {}) {
+    const tab = this.#tab;
+    const {logins} = tab.api;
+    const state = await tab.api.ask('inbox/mutes', {about, workspace: workspace || []}, undefined, method);
+    if (logins !== tab.api.logins) return;
+
+    // Only the tab that has the connection takes it.
+    const caused = {type: 'mute', ...state};
+    tab.connection.supply(caused);
+    tab.tabGroup?.channel.post({caused});
   }
 
   /**

@@ -12,6 +12,7 @@ const ARRIVING = 5_000; // ms after a page load in which its session may still b
 const NEW_COOKIE = 1_000; // ms in which the response that has replaced a session may still be on the way
 const HOUR = 3_600_000; // ms, how long a fallback is remembered
 const TICKET_LIFE = 570_000; // ms, half a minute less than the gateway's
+const POLLING = 2; // its index among the transports
 const MAX_FRAME = 4_096; // bytes; for a longer frame the gateway closes
 export const MAX_TIMER = 2 ** 31 - 1; // ms; a longer setTimeout fires at once
 const LOG_IN = 'Log in again, then call reconnect().';
@@ -148,6 +149,16 @@ export class Connection {
     if (this.#phase !== 'open') return;
     if (this.socket) this.#write(frame);
     else (this.#outboxes[Number(frame.type === 'ack')] ??= new Outbox(this.#o, this.run.signal)).add(frame);
+  }
+
+  /**
+   * Takes a copy of a frame that a request of this browser has caused, and that the gateway does not replay. Between two
+   * polls, the original is lost.
+   *
+   * @param {object} frame
+   */
+  supply(frame) {
+    if (this.#rung === POLLING && this.openedAt) this.#o.heard(frame);
   }
 
   /**

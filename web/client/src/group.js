@@ -361,6 +361,7 @@ export class Group {
     if (m['ask']) this.#postStatus();
     if (m['live']) this.#tab.loadLive();
     if (m.send) this.#tab.connection.send(m.send);
+    if (m.caused) this.#tab.connection.supply(m.caused);
   }
 
   /**

@@ -218,7 +218,7 @@
  *   - `recall`: A notification was deleted.
  *   - `seen`: The user has opened the inbox on one of their devices.
  *   - `counts`: Some notifications may have expired or been removed.
- *   - `mute`: A resource was muted or unmuted.
+ *   - `mute`: A resource was muted or unmuted. With long polling, you may get this frame twice.
  *   - `workspace`: The user's preferences for a workspace have changed.
  */
 

@@ -106,6 +106,13 @@ export declare class Connection {
      */
     send(frame: import('./outbox.js').Frame): void;
     /**
+     * Takes a copy of a frame that a request of this browser has caused, and that the gateway does not replay. Between two
+     * polls, the original is lost.
+     *
+     * @param {object} frame
+     */
+    supply(frame: object): void;
+    /**
      * Extends an open WebSocket with a newer token of the same user.
      *
      * @param {string|undefined} token

@@ -411,7 +411,7 @@ export type Events<Message = any> = {
      * - `recall`: A notification was deleted.
      * - `seen`: The user has opened the inbox on one of their devices.
      * - `counts`: Some notifications may have expired or been removed.
-     * - `mute`: A resource was muted or unmuted.
+     * - `mute`: A resource was muted or unmuted. With long polling, you may get this frame twice.
      * - `workspace`: The user's preferences for a workspace have changed.
      */
     frame: {
@@ -852,7 +852,7 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   - `recall`: A notification was deleted.
  *   - `seen`: The user has opened the inbox on one of their devices.
  *   - `counts`: Some notifications may have expired or been removed.
- *   - `mute`: A resource was muted or unmuted.
+ *   - `mute`: A resource was muted or unmuted. With long polling, you may get this frame twice.
  *   - `workspace`: The user's preferences for a workspace have changed.
  */
 /**
