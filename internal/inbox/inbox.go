@@ -111,6 +111,8 @@ func New(rdb redisx.Commands, node Node, o Options) *Boxes {
 
 		b.scripts.recall: newBatcher(rdb, b.scripts.recall, maxChangeBatch),
 		b.scripts.update: newBatcher(rdb, b.scripts.update, maxChangeBatch),
+
+		b.scripts.recallItems: newBatcher(rdb, b.scripts.recallItems, MaxRecalled),
 	}
 	b.gatherer.longest = min(maxGather, o.Budget/8)
 	b.reads = newReads(rdb)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"herald/internal/notify"
+	"herald/internal/redis/redisx"
 )
 
 // Recall removes a notification from the user's log, and tells the user's devices. For a group, it removes the whole
@@ -12,6 +13,32 @@ import (
 func (b *Boxes) Recall(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
 	found, _, err = b.recall(ctx, &operation{b: b, userID: userID, id: id, wholeGroup: true})
 	return found, err
+}
+
+// MaxRecalled is how many items RecallItems takes. A notification takes about 6 commands, but a group that holds many
+// events takes about 60, and a script must stay within 3,000.
+const MaxRecalled = 40
+
+// RecallItems is a cheaper Recall for 1 to MaxRecalled different items of one user. It reports for each whether it was
+// removed. It skips email-only notifications, and groups that have a newer item by now, so the caller must pass the
+// remaining IDs to Recall.
+func (b *Boxes) RecallItems(ctx context.Context, userID string, ids []notify.ID) (removed []bool, _ error) {
+	frames, err := b.change(ctx, "recall", b.scripts.recallItems, &operation{b: b, userID: userID, marks: notify.MarkRequest{IDs: ids}})
+	if err != nil {
+		return nil, err
+	}
+	if len(frames) != len(ids) {
+		return nil, redisx.Unavailable("recall", errReply)
+	}
+
+	for _, frame := range frames {
+		removed = append(removed, frame != "")
+		if frame != "" && b.o.Recalled != nil {
+			b.o.Recalled(userID, frame)
+		}
+	}
+
+	return removed, nil
 }
 
 // Rewound is a group that has lost all the events that its last fallback was about.

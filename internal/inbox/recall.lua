@@ -48,9 +48,8 @@ local function recallItem(box, id, entry)
   -- notification cannot have been edited, so skip the lookup. frameOf in edits.lua uses the same shortcut.
   local untouched = box.changed > 0 and box.changed < id
   local edit = not untouched and redis.call('HGET', box.edits, digits(id))
-  local frame = edit or entry[2][FRAME]
-  local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
-  local reply = { '1', string.gsub(head, '[\t\n]', ' ') .. '}' }
+  local head = withoutMessage(edit or entry[2][FRAME])
+  local reply = { '1', head }
   box.unedited = not edit
 
   if not hasBell(entry) then

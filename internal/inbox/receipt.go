@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
 )
@@ -77,6 +79,46 @@ func (b *Boxes) Notification(ctx context.Context, userID string, id notify.ID) (
 	}
 	n, found = parseNotification(id, v)
 	return n, found, nil
+}
+
+// Notifications is like Notification, but reads several in one script, so the caller must limit their number and size.
+// The result has an element for each ID. Its JSON is "" if there is no such notification.
+func (b *Boxes) Notifications(ctx context.Context, userID string, ids []notify.ID) (map[notify.ID]Notification, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	op := &operation{b: b, userID: userID, marks: notify.MarkRequest{IDs: ids}}
+	lists, err := redisx.Run(redisx.Unbatched(ctx), b.o.States, b.scripts.getMany, nil, op).Slice()
+	if err == nil && len(lists) != 1+len(ids) {
+		err = errReply
+	}
+	if err != nil {
+		return nil, redisx.Unavailable("notifications", err)
+	}
+
+	devices := stringsIn(lists[0])
+	found := map[notify.ID]Notification{}
+
+	for i, id := range ids {
+		values := stringsIn(lists[1+i])
+		if len(values) > 0 && !notify.NoBell(values[0]) {
+			values = append(values, devices...)
+		}
+		found[id], _ = parseNotification(id, values)
+	}
+
+	return found, nil
+}
+
+// stringsIn converts a list within a script's reply.
+func stringsIn(list any) []string {
+	texts, _ := redis.NewCmdResult(list, nil).StringSlice() // nil unless it is a list of strings
+
+	return texts
 }
 
 // parseNotification reads the reply of describe.lua.

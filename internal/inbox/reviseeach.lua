@@ -1,5 +1,5 @@
--- The common part of recall.lua and update.lua. One call of those scripts can change many inboxes (batch.lua). Each
--- change has its own row of arguments, which includes these fields:
+-- The common part of recall.lua, recallitems.lua and update.lua. One call of those scripts can change many inboxes
+-- (batch.lua). Each change has its own row of arguments, which includes these fields:
 --
 --   user      the user's ID, escaped with redisx.Escape
 --   deadline  Redis's time in ms after which the change must not be applied
@@ -37,6 +37,12 @@ end
 -- result of true can be wrong, because the app's message inside the frame may contain the text that is searched for.
 local function mayBeGroup(frame)
   return string.find(frame, '"group":{', 1, true) ~= nil
+end
+
+-- Returns a notification's stored JSON without the message, in a form that may be a value of a row's reply.
+local function withoutMessage(frame)
+  local head = string.sub(frame, 1, (string.find(frame, ',"message":', 1, true) or 1) - 1)
+  return string.gsub(head, '[\t\n]', ' ') .. '}'
 end
 
 local function isEdited(box, id)

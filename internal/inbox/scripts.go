@@ -25,6 +25,7 @@ type scripts struct {
 	trim, drop, replan                        *redisx.Script
 	progress, evict, events, waits            *redisx.Script
 	tidyingSnapshot, tidyingStateEach         *redisx.Script
+	getMany, recallItems                      *redisx.Script
 }
 
 // tidies makes summary.lua read every inbox.
@@ -40,6 +41,7 @@ var (
 		progress: Lua.Script("reached", "progress.lua"), evict: Lua.Script("sweep", "evict.lua"),
 		events: Lua.Script("get", "events.lua"), trim: Lua.Script("sweep", "trim.lua"), replan: Lua.Script("sweep", "replan.lua"),
 		drop: Lua.Script("sweep", "drop.lua"), waits: Lua.Script("get", "waits.lua"),
+		getMany: Lua.Script("get", "getmany.lua"), recallItems: Lua.Script("recall", "recallitems.lua"),
 	}
 	indexScript = Lua.Script("log", "index.lua")
 
@@ -52,7 +54,7 @@ func (b *Boxes) newScripts() scripts {
 	o := b.o
 	s, settings := defaultScripts, o.Settings()
 	settings["CLUSTERED"] = redisx.Clustered(b.rdb)
-	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow, &s.progress, &s.evict, &s.events, &s.trim, &s.drop, &s.replan, &s.waits} {
+	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow, &s.progress, &s.evict, &s.events, &s.trim, &s.drop, &s.replan, &s.waits, &s.getMany, &s.recallItems} {
 		*script = b.FollowLimits(*script, settings)
 	}
 	maps.Copy(settings, tidies)

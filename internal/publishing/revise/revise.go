@@ -10,6 +10,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -156,7 +158,15 @@ func (r Reviser) forUsers(ctx context.Context, userIDs []string, c Change, withC
 		}
 		misses.add(found)
 
-		return inbox.ChangeEach(running, found.Matches, func(m inbox.Match) (bool, error) {
+		rest, recalled := found.Matches, 0
+		if c.Message == nil && len(rest) > 1 {
+			rest, recalled, err = r.recallItems(running, userID, rest, withCopies, slots)
+		}
+		if err != nil {
+			return recalled, err
+		}
+
+		changed, err := inbox.ChangeEach(running, rest, func(m inbox.Match) (bool, error) {
 			if err := slots.Acquire(running, 1); err != nil {
 				return false, redisx.Unavailable("change notifications", err)
 			}
@@ -164,6 +174,8 @@ func (r Reviser) forUsers(ctx context.Context, userIDs []string, c Change, withC
 
 			return r.changeMatch(ctx, userID, c, m, withCopies)
 		})
+
+		return recalled + changed, err
 	})
 
 	return Result{Changed: scheduled + stored, Missed: c.Message == nil && misses.missed(c.Selection)}, err
@@ -223,6 +235,47 @@ func eachUser(ctx context.Context, userIDs []string, atOnce int, change func(run
 	return int(changed.Load()), err
 }
 
+// recallItems recalls the matches that are whole items, many at a time. It returns the matches that are left for
+// changeMatch, and how many recalls count toward Result.Changed.
+func (r Reviser) recallItems(
+	ctx context.Context, userID string, matches []inbox.Match, withCopies bool, slots *semaphore.Weighted,
+) (rest []inbox.Match, changed int, _ error) {
+	var items []inbox.Match
+	for _, m := range matches {
+		if m.Event {
+			rest = append(rest, m)
+		} else {
+			items = append(items, m)
+		}
+	}
+
+	for some := range slices.Chunk(items, inbox.MaxRecalled) {
+		ids := make([]notify.ID, len(some))
+		for i, m := range some {
+			ids[i] = m.ID
+		}
+
+		if err := slots.Acquire(ctx, int64(len(ids))); err != nil {
+			return nil, changed, redisx.Unavailable("change notifications", err)
+		}
+		removed, err := r.Broker.Boxes().RecallItems(ctx, userID, ids)
+		slots.Release(int64(len(ids)))
+		if err != nil {
+			return nil, changed, err
+		}
+
+		for i, m := range some {
+			if !removed[i] {
+				rest = append(rest, m)
+			} else if withCopies || !m.Copy {
+				changed++
+			}
+		}
+	}
+
+	return rest, changed, nil
+}
+
 // changeMatch changes one notification, and reports whether that counts toward Result.Changed.
 func (r Reviser) changeMatch(ctx context.Context, userID string, c Change, m inbox.Match, withCopies bool) (bool, error) {
 	counts := withCopies || !m.Copy
@@ -265,21 +318,27 @@ func (r Reviser) changeSchedules(ctx context.Context, userIDs []string, c Change
 }
 
 func (r Reviser) changeSchedule(ctx context.Context, userID string, c Change, until time.Time) (changed int, _ error) {
-	ids, err := r.Schedule.Find(ctx, userID, c.Selection)
-	if err == nil {
-		ids, err = r.Schedule.AcceptedUntil(ctx, ids, until)
-	}
+	found, err := r.Schedule.Find(ctx, userID, c.Selection)
 	if err != nil {
 		return 0, err
 	}
 
-	for _, id := range ids {
-		if c.Message == nil {
-			err = r.cancel(ctx, userID, id)
-		} else {
-			err = r.Schedule.Edit(ctx, id, c.Message)
+	ids, err := r.Schedule.AcceptedUntil(ctx, slices.Sorted(maps.Keys(found)), until)
+	if err != nil {
+		return 0, err
+	}
+
+	if c.Message == nil {
+		canceled, err := r.Schedule.CancelEach(ctx, userID, ids)
+		for _, id := range canceled {
+			r.History.Add(history.Event{What: history.Cancelled, UserID: userID, Ref: id}.Labelled(found[id]))
 		}
 
+		return len(canceled), err
+	}
+
+	for _, id := range ids {
+		err := r.Schedule.Edit(ctx, id, c.Message)
 		if err == nil {
 			changed++
 		} else if !errors.Is(err, schedule.ErrNotFound) {
@@ -288,15 +347,4 @@ func (r Reviser) changeSchedule(ctx context.Context, userID string, c Change, un
 	}
 
 	return changed, nil
-}
-
-func (r Reviser) cancel(ctx context.Context, userID, id string) error {
-	labels, err := r.Schedule.Withdraw(ctx, id)
-	if err != nil {
-		return err
-	}
-
-	r.History.Add(history.Event{What: history.Cancelled, UserID: userID, Ref: id}.Labelled(labels))
-
-	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"herald/internal/redis/redisx"
 )
 
@@ -37,8 +39,12 @@ func (s *Scheduler) indexLife() time.Duration { return s.o.RecordLife + time.Hou
 func (s *Scheduler) Erase(ctx context.Context, userID string, answerWithout func(answer string) string) error {
 	key := s.recordsKey(userID)
 	records, err := s.records(ctx, key)
-	for i := 0; err == nil && i < len(records); i++ {
-		err = s.eraseFrom(ctx, key, records[i], userID, answerWithout)
+	for err == nil && len(records) > 0 {
+		some := records[:min(len(records), recordsPerTrip)]
+
+		var changed []string
+		changed, err = s.eraseFrom(ctx, key, some, userID, answerWithout)
+		records = append(records[len(some):], changed...)
 	}
 
 	return redisx.Wrap("erase a user from the records of requests", err)
@@ -50,31 +56,56 @@ func (s *Scheduler) records(ctx context.Context, key string) ([]string, error) {
 	return s.rdb.ZRange(ctx, key, 0, -1).Result()
 }
 
-func (s *Scheduler) eraseFrom(ctx context.Context, key, record, userID string, answerWithout func(string) string) error {
+// recordsPerTrip is small, because the record of a request with 1,000 recipients can have more than 100 KB.
+const recordsPerTrip = 16
+
+// eraseFrom removes a user from some records, and then removes those records from the user's list at key. It returns
+// the records that another call has changed meanwhile, which stay in the list.
+func (s *Scheduler) eraseFrom(
+	ctx context.Context, key string, records []string, userID string, answerWithout func(string) string,
+) (changed []string, _ error) {
 	ctx, cancel := s.budget(ctx)
 	defer cancel()
-	for {
-		fields, err := s.rdb.HMGet(ctx, record, "scheduled", "result").Result()
+
+	reads := make([]*redis.SliceCmd, len(records))
+	redisx.PipelineEach(ctx, s.rdb, records, func(p redisx.Pipeline, i int) {
+		reads[i] = p.HMGet(ctx, records[i], "scheduled", "result")
+	})
+
+	calls := make([]redisx.Call, len(records))
+	for i, read := range reads {
+		fields, err := read.Result()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		var args []any
+
+		var args []any // stays empty if the record has expired
 		if ids, ok := fields[0].(string); ok {
 			args = append(args, "scheduled", ids, idsWithout(ids, userID))
 		}
 		if answer, ok := fields[1].(string); ok {
 			args = append(args, "result", answer, answerWithout(answer))
 		}
-		done := len(args) == 0 // it has expired
-		if !done {
-			done, err = eraseScript.Run(ctx, s.rdb, []string{record}, args...).Bool()
-		}
-		if err != nil {
-			return err
-		} else if done {
-			return s.rdb.ZRem(ctx, key, record).Err()
+		calls[i] = redisx.Call{Keys: []string{records[i]}, Args: args}
+	}
+
+	var done []string
+	for i, reply := range redisx.RunEach(ctx, s.rdb, eraseScript.Script, calls) {
+		erased, err := reply.Bool()
+		switch {
+		case err != nil:
+			return nil, err
+		case erased:
+			done = append(done, records[i])
+		default:
+			changed = append(changed, records[i])
 		}
 	}
+	if len(done) == 0 {
+		return changed, nil
+	}
+
+	return changed, s.rdb.ZRem(ctx, key, done).Err()
 }
 
 // ErasedID takes the place of an erased user's id, so that ids and answers keep their form.

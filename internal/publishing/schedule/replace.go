@@ -74,7 +74,7 @@ func (s *Scheduler) removeReplaced(ctx context.Context, values []string) {
 	for i, removal := range removals {
 		if removal.Err() == nil && removal.Val() == 0 {
 			_, userID, _ := ParseID(ids[i])
-			s.removeID(ctx, userID, ids[i])
+			_ = s.removeIDs(ctx, userID, ids[i]) // an ID without an entry is ignored when its time comes
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (s *Scheduler) CancelKey(ctx context.Context, userID, workspace, key string
 		e.ID = pair[0]
 		removed = append(removed, e)
 
-		s.removeID(ctx, userID, e.ID)
+		_ = s.removeIDs(ctx, userID, e.ID) // an ID without an entry is ignored when its time comes
 		s.counts.cancelled.Add(1)
 	}
 

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -60,26 +61,42 @@ func (s *Scheduler) countSchedules(ctx context.Context, groups [][]string) []*re
 	return counts
 }
 
-// Find returns the IDs of a user's scheduled notifications that match a selection. It fails with redisx.ErrUnavailable.
-func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selection) (ids []string, _ error) {
-	const page = 100
+// Find returns the labels of a user's scheduled notifications that match a selection, by ID. It fails with
+// redisx.ErrUnavailable.
+//
+// The schedule has no index by resource, so Redis looks through all of the user's entries. But it returns only those
+// that mention the selected resource or workspace.
+func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selection) (map[string]notify.Labels, error) {
+	const page = 1000
+
+	name := sel.About
+	if name == "" && sel.Exact {
+		name = sel.Workspace
+	}
+
+	var text []byte
+	if name != "" {
+		text, _ = json.Marshal(name) // as notify.AppendPacked stores it; a string cannot fail
+	}
+
+	found := map[string]notify.Labels{}
 
 	for after := ""; ; {
-		list, more, err := s.List(ctx, userID, after, page)
+		list, next, err := s.listContaining(ctx, userID, after, page, string(text))
 		if err != nil {
 			return nil, err
 		}
 
 		for _, e := range list {
-			if sel.Matches(e.Draft.Labels()) {
-				ids = append(ids, e.ID)
+			if labels := e.Draft.Labels(); sel.Matches(labels) {
+				found[e.ID] = labels
 			}
-			after = e.ID
 		}
 
-		if !more {
-			return ids, nil
+		if next == "" {
+			return found, nil
 		}
+		after = next
 	}
 }
 

@@ -1,9 +1,7 @@
 package api
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
@@ -50,7 +48,7 @@ func Schedule(s *schedule.Scheduler, events *history.Log) module.Module {
 			m.Count(metricTakenBack, st.TakenBack)
 			module.Histogram(m, metricLate, st.Late, time.Second)
 		},
-		Erase: func(ctx context.Context, userID string) error { return cancelAll(ctx, s, userID) }, EraseStage: module.Sources,
+		Erase: s.CancelAll, EraseStage: module.Sources,
 	}
 }
 
@@ -149,20 +147,4 @@ func scheduledSlot(r module.Request) redisx.SlotRange {
 	id, _ := r.Param("id")
 	_, userID, _ := schedule.ParseID(id)
 	return redisx.UserSlot(userID)
-}
-
-// cancelAll cancels a user's scheduled notifications.
-func cancelAll(ctx context.Context, s *schedule.Scheduler, userID string) error {
-	ids, err := s.Find(ctx, userID, nil)
-	if err != nil {
-		return err
-	}
-
-	for _, id := range ids {
-		if err := s.Cancel(ctx, id); err != nil && !errors.Is(err, schedule.ErrNotFound) {
-			return err
-		}
-	}
-
-	return nil
 }
