@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/notify"
 	"herald/internal/redis/keyschema"
@@ -46,6 +47,18 @@ func (e *Exporter) notifications(ctx context.Context, userID string) (all []any,
 // describe converts stored notifications (frames) into the objects that the export lists. It leaves out the
 // notifications that no longer exist.
 func (e *Exporter) describe(ctx context.Context, userID string, frames []notify.Frame) ([]any, error) {
+	var singles []notify.ID
+	for _, frame := range frames {
+		if frame.JSON != "" && !sendpolicy.InGroup(frame.JSON) {
+			singles = append(singles, frame.ID)
+		}
+	}
+
+	found, err := e.d.Boxes.Notifications(ctx, userID, singles)
+	if err != nil {
+		return nil, err
+	}
+
 	items := make([]any, len(frames))
 
 	reads, ctx := errgroup.WithContext(ctx)
@@ -55,9 +68,13 @@ func (e *Exporter) describe(ctx context.Context, userID string, frames []notify.
 			continue
 		}
 
-		reads.Go(func() error {
-			g, err := e.d.Boxes.Group(ctx, userID, frame.ID)
-			if err != nil || g.ID != frame.ID {
+		reads.Go(func() (err error) {
+			n, isSingle := found[frame.ID]
+			g := &inbox.Group{Newest: inbox.Newest{Notification: n, ID: frame.ID}}
+			if !isSingle {
+				g, err = e.d.Boxes.Group(ctx, userID, frame.ID)
+			}
+			if err != nil || g.ID != frame.ID || g.JSON == "" {
 				return err
 			}
 
@@ -69,7 +86,7 @@ func (e *Exporter) describe(ctx context.Context, userID string, frames []notify.
 			return e.addAttachments(ctx, item, emailID)
 		})
 	}
-	err := reads.Wait()
+	err = reads.Wait()
 
 	return slices.DeleteFunc(items, func(item any) bool { return item == nil }), err
 }
