@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
@@ -63,35 +64,41 @@ const MaxWaiting = 250
 // Waiting returns a user's newest queue entries on all channels, whether they wait for their turn, for a retry or for
 // the end of quiet hours. It reads the queues' indexes, so it may miss an entry that was added while a Redis Cluster
 // slot was migrating. If Redis fails, it returns the entries found so far, and redisx.ErrUnavailable.
-func Waiting(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, userID string) ([]delayed.Entry, error) {
+func Waiting(ctx context.Context, rdb redisx.Commands, keys redisx.Keyspace, userID string) (entries []delayed.Entry, err error) {
 	sum := sha1.Sum([]byte(redisx.Escape(userID))) // the same hash as in index.lua
 	user := hex.EncodeToString(sum[:8])
 	own := &redis.ZRangeBy{Min: "[" + user + " ", Max: "(" + user + "!", Count: MaxWaiting}
 
-	var entries []delayed.Entry
+	var indexes, postponed []string
 	for partition := range NumPartitions {
 		for _, channel := range via.Names() {
-			members, err := rdb.ZRevRangeByLex(ctx, partition.key(keys, channel, "index"), own).Result()
-			if err != nil {
-				return entries, redisx.Unavailable("find queued messages", err)
-			}
-
-			for _, member := range members {
-				t := new(Queue).decode(member, "", 0)
-				entries = append(entries, delayed.Entry{UserID: userID, Added: t.Added, Text: t.Text})
-			}
+			indexes = append(indexes, partition.key(keys, channel, "index"))
 		}
+		postponed = append(postponed, partition.PostponedKey(keys, userID))
+	}
 
-		members, err := rdb.ZRange(ctx, partition.PostponedKey(keys, userID), -MaxWaiting, -1).Result()
-		if err != nil {
-			return entries, redisx.Unavailable("find postponed messages", err)
+	queued := make([]*redis.StringSliceCmd, len(indexes))
+	redisx.PipelineEach(ctx, rdb, indexes, func(p redisx.Pipeline, i int) { queued[i] = p.ZRevRangeByLex(ctx, indexes[i], own) })
+
+	// These come second, so that a message is found if it is postponed in between.
+	held := make([]*redis.StringSliceCmd, len(postponed))
+	redisx.PipelineEach(ctx, rdb, postponed, func(p redisx.Pipeline, i int) { held[i] = p.ZRange(ctx, postponed[i], -MaxWaiting, -1) })
+
+	for _, read := range queued {
+		err = cmp.Or(err, read.Err())
+		for _, member := range read.Val() {
+			t := new(Queue).decode(member, "", 0)
+			entries = append(entries, delayed.Entry{UserID: userID, Added: t.Added, Text: t.Text})
 		}
+	}
 
-		for _, member := range members {
+	for _, read := range held {
+		err = cmp.Or(err, read.Err())
+		for _, member := range read.Val() {
 			_, it := ParsePostponed(userID, member)
 			entries = append(entries, it.Entry)
 		}
 	}
 
-	return entries, nil
+	return entries, redisx.Wrap("find waiting messages", err)
 }

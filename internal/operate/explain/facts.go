@@ -47,6 +47,7 @@ type facts struct {
 	groups      map[notify.ID]*inbox.Group          // see groupAfter
 	lastGoneAt  map[notify.ID]time.Time             // likewise; see trail
 	groupThings map[notify.ID]notify.Thing          // see groupResource
+	readAhead   map[notify.ID]inbox.Notification    // see readReceipts
 	answers     map[notify.ID]Answer                // see rowOf
 	names       map[string]string                   // see readName
 	mailedAt    func(messageID string) int64        // see withMessageID

@@ -62,9 +62,35 @@ func (f *facts) describe(a Answer, fr frame) Answer {
 	return a.labelled(fr.Labels)
 }
 
+// readReceipts reads the notifications of some rows in one round trip, for the calls of receipt that follow.
+func (e *Explainer) readReceipts(ctx context.Context, f *facts, rows []row) (err error) {
+	var ids []notify.ID
+	for _, r := range rows {
+		if _, explained := f.answers[notify.ID(r.place)]; r.published != 0 && !explained {
+			ids = append(ids, notify.ID(r.place))
+		}
+	}
+
+	f.readAhead, err = e.Broker.Boxes().Notifications(ctx, f.userID, ids)
+
+	return err
+}
+
+// receipt returns a notification with its receipt. It asks Redis unless readReceipts has just done so.
+func (e *Explainer) receipt(ctx context.Context, f *facts, id notify.ID) (_ inbox.Notification, found bool, _ error) {
+	n, ok := f.readAhead[id]
+	if !ok {
+		return e.Broker.Boxes().Notification(ctx, f.userID, id)
+	}
+
+	delete(f.readAhead, id)
+
+	return n, n.JSON != "", nil
+}
+
 // notification returns the timeline of the one with an id.
 func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (Answer, error) {
-	n, found, err := e.Broker.Boxes().Notification(ctx, f.userID, id)
+	n, found, err := e.receipt(ctx, f, id)
 	fr, group := parseFrame(n.JSON), &inbox.Group{}
 	if err == nil && (fr.Group != nil || !found) {
 		group, err = e.Broker.Boxes().Group(ctx, f.userID, id)

@@ -116,6 +116,8 @@ func (e *Explainer) findPlans(ctx context.Context, f *facts, published map[notif
 		return nil
 	}
 
+	clear(f.readAhead) // receipts must be read after the queues
+
 	known := len(f.planned)
 	e.searchQueues(ctx, f, spans)
 

@@ -128,7 +128,13 @@ func (e *Explainer) timeline(ctx context.Context, f *facts, q Query) (t Timeline
 // answers explains rows. It returns those that it has so far even with an error.
 func (e *Explainer) answers(ctx context.Context, f *facts, rows []row) ([]Answer, error) {
 	list := []Answer{}
-	for _, r := range rows {
+	for i, r := range rows {
+		if i%listed == 0 {
+			if err := e.readReceipts(ctx, f, rows[i:min(i+listed, len(rows))]); err != nil {
+				return list, err
+			}
+		}
+
 		a, err := r.explain()
 		if err != nil {
 			return list, err
