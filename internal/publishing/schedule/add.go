@@ -51,6 +51,9 @@ type Placed struct {
 	score keyScore
 }
 
+// maxAtOnce is the most items for add.lua, which takes up to 20 commands for each.
+const maxAtOnce = 128
+
 // Add schedules all items or none, and returns their ids and times in the same order. Its
 // errors are *FullError, ErrFenced and redisx.ErrUnavailable.
 //
@@ -59,7 +62,7 @@ type Placed struct {
 func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, error) {
 	// add.lua cannot wait for a commit or for replicas before the entries count. And if its reply is lost, only a
 	// record can tell what it has done.
-	f.oneScript = f.Key != "" && !s.clustered && s.o.Replicas.Delay() == 0
+	f.oneScript = f.Key != "" && !s.clustered && s.o.Replicas.Delay() == 0 && len(items) <= maxAtOnce
 
 	if f.Key != "" && !f.oneScript {
 		users := make([]string, len(items))
