@@ -27,8 +27,9 @@ func (b *Broadcasts) catchUp(ctx context.Context, users []string, paced bool) er
 		return nil
 	}
 	have, failed := b.readAnnounced(ctx, users)
+
+	var lacking []revision
 	for n, r := range list {
-		var lacking []string
 		var outdated []revision
 		for i, user := range users {
 			switch c, has := have[i][r.id]; {
@@ -36,29 +37,46 @@ func (b *Broadcasts) catchUp(ctx context.Context, users []string, paced bool) er
 			case has && c.id != 0 && c.rev < r.rev:
 				outdated = append(outdated, revision{user, c.id, r})
 			case !has && !r.recalled && !r.audience.Excludes(user) && !r.replacedFor(user, list[n+1:]):
-				lacking = append(lacking, user)
+				lacking = append(lacking, revision{user, 0, r})
 			}
 		}
-		lacking, err := b.withoutNewer(ctx, r, lacking)
-		failed = cmp.Or(err, failed)
-		size, left := len(r.draft.Message), int64(len(lacking)+len(outdated))
-		run := func(n int, step func() error) error {
-			if !paced {
-				return step()
-			}
-			err := b.paced(ctx, n, left, size, step)
-			if err == nil {
-				left -= int64(n)
-			}
-			return err
+		failed = cmp.Or(b.inSteps(ctx, outdated, paced, b.reviseAnnounced), failed)
+
+		// The announcements share their steps, unless each must be checked for room in Redis.
+		if !paced && n < len(list)-1 {
+			continue
 		}
-		for some := range slices.Chunk(lacking, stepSize(&r.draft)) {
-			failed = cmp.Or(run(len(some), func() error { return b.announce(ctx, r, some) }), failed)
-		}
-		for some := range slices.Chunk(outdated, stepSize(&r.draft)) {
-			failed = cmp.Or(run(len(some), func() error { return b.reviseAnnounced(ctx, some) }), failed)
-		}
+
+		wanted, err := b.withoutNewer(ctx, lacking)
+		failed = cmp.Or(b.inSteps(ctx, wanted, paced, b.announce), err, failed)
+		lacking = nil
 	}
+	return failed
+}
+
+// inSteps calls step for each part of a list, also after an error.
+func (b *Broadcasts) inSteps(ctx context.Context, list []revision, paced bool, step func(context.Context, []revision) error) (failed error) {
+	if len(list) == 0 {
+		return nil
+	}
+
+	largest := slices.MaxFunc(list, func(x, y revision) int { return len(x.of.draft.Message) - len(y.of.draft.Message) }).of
+	left := int64(len(list))
+
+	for some := range slices.Chunk(list, stepSize(&largest.draft)) {
+		var err error
+		if paced {
+			err = b.paced(ctx, len(some), left, len(largest.draft.Message), func() error { return step(ctx, some) })
+		} else {
+			err = step(ctx, some)
+		}
+
+		if err == nil {
+			left -= int64(len(some))
+		}
+		failed = cmp.Or(err, failed)
+	}
+
 	return failed
 }
 
@@ -70,33 +88,46 @@ func (r *record) replacedFor(userID string, later []*record) bool {
 	})
 }
 
-// withoutNewer leaves out the users who have got another notification with an announcement's collapse key since
-// it began, because its copy would replace that.
-func (b *Broadcasts) withoutNewer(ctx context.Context, r *record, users []string) (left []string, failed error) {
-	if r.draft.CollapseKey == "" {
-		return users, nil
+// withoutNewer leaves out the copies whose user has got another notification with the announcement's collapse key since
+// it began, because the copy would replace that.
+func (b *Broadcasts) withoutNewer(ctx context.Context, list []revision) (left []revision, failed error) {
+	var keys []string
+	var collapsing []revision
+	for _, c := range list {
+		if c.of.draft.CollapseKey != "" {
+			keys = append(keys, inbox.Keys{Keyspace: b.o.Keys}.Changes(c.userID))
+			collapsing = append(collapsing, c)
+		}
 	}
+	if len(keys) == 0 {
+		return list, nil
+	}
+
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	keys, newest, copies := make([]string, len(users)), make([]*redis.FloatCmd, len(users)), make([]*redis.ZSliceCmd, len(users))
-	for i, user := range users {
-		keys[i] = inbox.Keys{Keyspace: b.o.Keys}.Changes(user)
-	}
+
+	newest, copies := make([]*redis.FloatCmd, len(keys)), make([]*redis.ZSliceCmd, len(keys))
 	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) {
-		newest[i] = p.ZScore(ctx, keys[i], inbox.CollapseMember(r.draft.CollapseKey))
-		copies[i] = p.ZRangeWithScores(ctx, b.announcedKey(users[i]), 0, -1)
+		c := collapsing[i]
+		newest[i] = p.ZScore(ctx, keys[i], inbox.CollapseMember(c.of.draft.CollapseKey))
+		copies[i] = p.ZRangeWithScores(ctx, b.announcedKey(c.userID), 0, -1)
 	})
-	for i, user := range users {
+
+	unwanted := map[revision]bool{}
+	for i, c := range collapsing {
 		if err := cmp.Or(copies[i].Err(), newest[i].Err()); err != nil && !errors.Is(err, redis.Nil) && !foreign(err) {
 			failed = redisx.Unavailable("read a collapse key", err)
+			unwanted[c] = true
 			continue
 		}
+
+		// The copy of an older announcement may be made later.
 		id := inbox.CollapsedID(newest[i].Val())
-		if int64(id) <= r.begun || slices.ContainsFunc(copies[i].Val(), func(z redis.Z) bool { return copyID(z.Score) == id }) {
-			left = append(left, user) // the copy of an older announcement may be made later
-		}
+		isCopy := slices.ContainsFunc(copies[i].Val(), func(z redis.Z) bool { return copyID(z.Score) == id })
+		unwanted[c] = int64(id) > c.of.begun && !isCopy
 	}
-	return left, failed
+
+	return slices.DeleteFunc(list, func(c revision) bool { return unwanted[c] }), failed
 }
 
 // announced is a user's copy of an announcement.
@@ -135,44 +166,65 @@ func (b *Broadcasts) readAnnounced(ctx context.Context, users []string) (have []
 	return have, failed
 }
 
-// announce gives users their copies, which end with the announcement.
-func (b *Broadcasts) announce(ctx context.Context, r *record, users []string) error {
-	d := r.draft
-	if d.TTL = time.Duration(r.begun+r.lasts-b.now()) * time.Millisecond; d.TTL <= 0 {
-		return nil
-	}
-	drafts, copies := make([]notify.Draft, len(users)), make([]broker.Copy, len(users))
-	for i, user := range users {
-		drafts[i], copies[i] = d, broker.Copy{Key: b.announcedKey(user), Name: r.id}
-		drafts[i].UserID = user
+// announce gives users their copies, which end with their announcements.
+func (b *Broadcasts) announce(ctx context.Context, list []revision) error {
+	now := b.now()
+	list = slices.DeleteFunc(slices.Clone(list), func(c revision) bool { return c.of.begun+c.of.lasts <= now })
+
+	drafts, copies := make([]notify.Draft, len(list)), make([]broker.Copy, len(list))
+	for i, c := range list {
+		drafts[i], copies[i] = c.of.draft, broker.Copy{Key: b.announcedKey(c.userID), Name: c.of.id}
+		drafts[i].UserID = c.userID
+		drafts[i].TTL = time.Duration(c.of.begun+c.of.lasts-now) * time.Millisecond
 	}
 	receipts, err := b.copy(ctx, drafts, copies)
-	var sum tally
-	var fresh []revision
+
+	sums := map[string]tally{}
+	var edited []revision
 	for i, receipt := range receipts {
-		if !receipt.Repeated && receipt.Err == nil {
-			sum.add(receipt)
-			fresh = append(fresh, revision{users[i], receipt.ID, r})
+		if receipt.Repeated || receipt.Err != nil {
+			continue
+		}
+
+		r := list[i].of
+		sum := sums[r.id]
+		sum.add(receipt)
+		sums[r.id] = sum
+
+		if r.rev > 1 {
+			edited = append(edited, revision{list[i].userID, receipt.ID, r})
 		}
 	}
-	if r.rev > 1 {
-		err = errors.Join(err, b.noteRevisions(ctx, fresh))
+	if len(edited) > 0 {
+		err = errors.Join(err, b.noteRevisions(ctx, edited))
 	}
-	if lost := cmp.Or(b.count(ctx, r.id, sum), err); lost != nil { // a copy whose reply was lost is never counted
-		b.warn(ctx, "the counts of announcement "+r.id+" may be too low", lost)
+
+	if lost := cmp.Or(b.count(ctx, sums), err); lost != nil { // a copy whose reply was lost is never counted
+		b.warn(ctx, "the counts of announcement "+list[0].of.id+", and of any copied with it, may be too low", lost)
 	}
 	return err
 }
 
-// count adds to the status of an announcement.
-func (b *Broadcasts) count(ctx context.Context, id string, sum tally) (err error) {
+// count adds to the status of announcements. sums is by their ids.
+func (b *Broadcasts) count(ctx context.Context, sums map[string]tally) (err error) {
+	var keys, fields []string
+	var amounts []int64
+	for id, sum := range sums {
+		for field, n := range map[string]int64{"delivered": sum.delivered, "skipped": sum.skipped} {
+			if n > 0 {
+				keys, fields, amounts = append(keys, b.jobKey(id)), append(fields, field), append(amounts, n)
+			}
+		}
+	}
+
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
-	for field, n := range map[string]int64{"delivered": sum.delivered, "skipped": sum.skipped} {
-		if n > 0 {
-			add := b.rdb.HIncrBy(ctx, b.jobKey(id), field, n)
-			err = cmp.Or(err, redisx.Insist(ctx, b.rdb, add)) // a rejected command has added nothing
-		}
+
+	adds := make([]*redis.IntCmd, len(keys))
+	redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) { adds[i] = p.HIncrBy(ctx, keys[i], fields[i], amounts[i]) })
+
+	for _, add := range adds {
+		err = cmp.Or(err, redisx.Insist(ctx, b.rdb, add)) // one by one, because only a rejected command may run again
 	}
 	return err
 }

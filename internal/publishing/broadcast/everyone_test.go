@@ -1,6 +1,8 @@
 package broadcast_test
 
 import (
+	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -177,4 +179,32 @@ func TestAnAnnouncementDoesNotReplaceWhatIsNewer(t *testing.T) {
 	n.ok("POST", "/notify", `{"userId":"after","collapseKey":"s","message":"newer"}`)
 	n.has("before", `"all"`)
 	n.has("after", `"newer"`)
+}
+
+func TestNewUserGetsManyAnnouncementsInFewRoundTrips(t *testing.T) {
+	t.Parallel()
+	n := start(t, "REDIS_URL="+redistest.StartAlone(t).URL())
+
+	var ids, messages []string
+	for i := range 95 {
+		messages = append(messages, strconv.Itoa(i))
+		ids = append(ids, n.send(fmt.Sprintf(`{"everyone":true,"collapseKey":"k%d","message":%d}`, i, i)))
+	}
+	n.ok("PATCH", "/broadcasts/"+ids[7], `{"message":"edited"}`)
+	messages[7] = `"edited"`
+
+	roundTrips := func() int { return n.roundTrips("publish") + n.roundTrips("hincrby") + n.roundTrips("zscore") }
+	n.has("ana", messages...) // Redis learns the scripts
+
+	before := roundTrips()
+	n.has("bo", messages...)
+	if took := roundTrips() - before; took > 10 {
+		t.Errorf("the copies took %d round trips", took)
+	}
+
+	for _, id := range ids {
+		if status := n.status(id); status.Delivered != 2 {
+			t.Errorf("two users have a copy, but the status is %+v", status)
+		}
+	}
 }
