@@ -548,8 +548,9 @@ paths:
         Sends up to 1,000 different notifications in one request. Together they can have at most
         1,000 recipients.
 
-        An invalid notification doesn't make the others fail, so check each entry of `results`. The
-        valid notifications are stored together or not at all.
+        An invalid notification doesn't make the others fail, so check each entry of `results`. A
+        batch with more than 40 recipients may be stored in several steps. If it stops partway, it
+        gets 503 `unconfirmed`, and a retry with the same `Idempotency-Key` sends the rest.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -8186,7 +8187,7 @@ components:
         | `unavailable` | Redis isn't responding or can't store data, or the request to `HERALD_AUTH_URL` has failed. |
         | `overloaded` | The node has too many requests or connections. `Retry-After` grows with the load. |
         | `draining` | The node is shutting down. |
-        | `unconfirmed` | Too few Redis replicas confirmed the change in time (`HERALD_WAIT_REPLICAS`). The change may have taken effect, so retry it. |
+        | `unconfirmed` | Too few Redis replicas confirmed the change in time (`HERALD_WAIT_REPLICAS`), or a request with many recipients has stopped partway. The change may have taken effect, so retry it. |
 
         See [failure behavior](reference/failure-behavior.md) for how to retry safely.
 
@@ -8206,6 +8207,8 @@ components:
 
         **When you retry after `unconfirmed`**
 
+        - Send a notification again with the same `Idempotency-Key`. Only the recipients who were
+          missed get it.
         - A retried deletion also waits for the replicas, so a 404 means that they have confirmed
           the deletion.
         - An unconfirmed logout doesn't delete the cookie, so that you can retry it. The retry ends

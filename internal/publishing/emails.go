@@ -113,9 +113,12 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 
 	if err := p.Emails.Put(ctx, publishes); err != nil {
 		// The emails could not be stored. The request can still succeed if it is a retry, and the earlier attempt has
-		// stored everything. That is certain only for a request whose notifications are all stored in one atomic step.
-		isAtomic := r.scheduled == 0 && (p.Broker.Single() || len(r.drafts) == 1)
-		if !isAtomic || !p.isRetry(ctx, r) {
+		// stored everything. That is certain only if one idempotency record has the results of all its notifications.
+		hasOneRecord := r.scheduled == 0 && (p.Broker.Single() || len(r.drafts) == 1)
+		if !hasOneRecord || !p.isRetry(ctx, r) {
+			return nil, false, err
+		}
+		if len(r.drafts) > 1 && !p.Broker.Completed(ctx, r.Idempotency, len(r.drafts)) {
 			return nil, false, err
 		}
 	}

@@ -4,7 +4,8 @@
 //
 // A request is accepted as a whole or refused as a whole. After redisx.ErrUnavailable
 // nothing of it is delivered, unless Redis's reply was lost or too few replicas
-// acknowledged in time. On a Redis Cluster that holds for each user of a request: a request
+// acknowledged in time, or a large request has stopped partway (broker.IncompleteError).
+// On a Redis Cluster that holds for each user of a request: a request
 // succeeds if it did for one user, and the others' receipts have the error.
 //
 // On a Redis Cluster, the rate limit is checked before the publish, so a failed publish counts. A batch

@@ -3,7 +3,6 @@ package broadcast
 import (
 	"context"
 	"math"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -41,7 +40,7 @@ func (t *tally) add(r broker.Receipt) {
 
 // foreign reports whether a user's key holds something of another program. No retry would help, and that
 // user must not hold up all others.
-func foreign(err error) bool { return err != nil && strings.Contains(err.Error(), "WRONGTYPE") }
+func foreign(err error) bool { return broker.Foreign(err) }
 
 // withoutForeign returns the result of a publish without an error if only such users have failed.
 func withoutForeign(receipts []broker.Receipt, err error) ([]broker.Receipt, error) {
@@ -75,7 +74,7 @@ func copyID(score float64) notify.ID {
 	return notify.ID(score)
 }
 
-// revision is a copy that an edit or recall has not reached yet.
+// revision is a copy that an edit or recall has not reached yet, or that a user lacks.
 type revision struct {
 	userID string
 	id     notify.ID // 0: there is no copy

@@ -12,19 +12,18 @@ import (
 )
 
 // Requests for several users take turns, up to 1,000 notifications at a time on each node, so a single notification
-// waits for about one of them. Scheduled notifications that are due queue in the same way. A script that fails has
-// stored nothing, and one that misses its deadline is sent once more. While Redis is silent, publishes are rejected
-// at once.
+// waits for about one round trip of each. Scheduled notifications that are due queue in the same way. A script that
+// fails has stored nothing, and one that misses its deadline is sent once more. While Redis is silent, publishes are
+// rejected at once.
 
-// Redis serves no other client while a script runs, so work is bounded by its weight: the bytes of the
-// messages, but at least leastWeight for each.
+// The work of a round trip is bounded by its weight: the bytes of the messages, but at least leastWeight for each.
+// pieces.go bounds the commands of each script.
 const (
 	leastWeight = 2 << 10
 	maxBatch    = 128 // small notifications in a batch, unless it is one job
 	idealBatch  = 16
 
-	// bulkWeight bounds the jobs of several drafts that are queued or in flight together. So a single
-	// notification waits for about one of the largest requests.
+	// bulkWeight bounds the jobs of several drafts that are queued or in flight together.
 	bulkWeight = notify.MaxRecipients * leastWeight
 
 	// bulkPatience is for how many budgets such a job waits for its turn.
@@ -68,6 +67,16 @@ func (s *shard) publish(ctx context.Context, requests []*request, bulk bool, wei
 		}
 		defer s.bulk.Release(share)
 	}
+
+	if slices.ContainsFunc(requests, func(r *request) bool { return len(r.drafts) > 1 }) {
+		s.publishPieces(ctx, requests)
+	} else {
+		s.enqueue(ctx, requests)
+	}
+}
+
+// enqueue sends requests with the next batch, and waits for their results. Each must fit into one run of a script.
+func (s *shard) enqueue(ctx context.Context, requests []*request) {
 	if err := s.refuseIfSilent(); err != nil {
 		fail(requests, err)
 		return

@@ -16,6 +16,7 @@ type call struct {
 	b        *Broker
 	requests []*request
 	features features // that any of them needs
+	commands int      // the sum of their first drafts' estimates; only requests with one draft share a call
 
 	// Written by shard.run. Without an error each request has its result.
 	deadline    int64 // by the shard's clock
@@ -27,13 +28,15 @@ type call struct {
 	unconfirmed error // too few replicas have it
 }
 
-// calls divides requests into calls. A request joins the last call that suits it, unless a later call has one
-// of its users. On a Redis Cluster a script can only use one user's keys, so each request has its own call.
+// calls divides requests into calls. A request joins the last call that suits it and has room, unless a later call
+// has one of its users. On a Redis Cluster a script can only use one user's keys, so each request has its own call.
 func (b *Broker) calls(requests []*request) (calls []*call) {
 	for _, r := range requests {
 		var c *call
+		commands := estimateCommands(&r.drafts[0])
 		for i := len(calls) - 1; i >= 0 && c == nil && r.script == publishScript && b.shards.Only() != nil; i-- {
-			if first := calls[i].requests[0]; first.script == r.script && first.admitKey == r.admitKey {
+			first := calls[i].requests[0]
+			if first.script == r.script && first.admitKey == r.admitKey && calls[i].commands+commands <= maxCommands {
 				c = calls[i]
 			} else if calls[i].hasUser(r.drafts[0].UserID) {
 				break
@@ -45,6 +48,7 @@ func (b *Broker) calls(requests []*request) (calls []*call) {
 		}
 		c.requests = append(c.requests, r)
 		c.features.add(r)
+		c.commands += commands
 	}
 	return calls
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"herald/internal/redis/redisx"
@@ -45,12 +46,13 @@ func (r record) split(userIDs []string) (map[string]record, error) {
 	}
 
 	words := strings.Fields(r[answerField]) // one ignored word, and then two words for each draft
-	if len(words) != 1+2*len(userIDs) {
+	done := len(words) / 2                  // fewer than all if the request has stopped partway (pieces.go)
+	if len(words)%2 == 0 || done == 0 || done > len(userIDs) {
 		return nil, fmt.Errorf("%w %.200q", errReply, r[answerField])
 	}
 
 	parts := map[string]record{}
-	for i, user := range userIDs {
+	for i, user := range userIDs[:done] {
 		if parts[user] == nil {
 			parts[user] = record{"print": r["print"], answerField: words[0]}
 		}
@@ -59,6 +61,11 @@ func (r record) split(userIDs []string) (map[string]record, error) {
 		if i < len(r["online"]) { // records from release 0.1.0 lack this field
 			parts[user]["online"] += r["online"][i : i+1]
 		}
+	}
+
+	// Every retry copies the parts again, which would take back what this user's record has gained since.
+	if slices.ContainsFunc(userIDs[done:], func(user string) bool { return parts[user] != nil }) {
+		return nil, errInherited
 	}
 
 	return parts, nil

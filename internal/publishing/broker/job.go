@@ -34,8 +34,8 @@ type Job struct {
 	receipt [1]Receipt
 }
 
-// request is what one run of the script gets of a job: all of it, or on a Redis Cluster the drafts of
-// one user.
+// request is the drafts of a job that are published in order: all of them, or on a Redis Cluster those of one user.
+// A piece of a request (pieces.go) is a request too.
 type request struct {
 	// Static once queued.
 	script     *redisx.Script // of its job, without features
@@ -50,6 +50,12 @@ type request struct {
 	untraced   bool      // another request of its job reports the span of this round trip
 	weight     int       // of the drafts
 	deadline   time.Time // of the publisher's context; zero: none
+
+	done int // how many drafts its pieces have published; written by the publisher
+
+	// Of a piece. A replay extends it back to the first draft, and to as many as the idempotency record has.
+	offset      int       // drafts of its request before it
+	allReceipts []Receipt // of its request
 
 	// Written by the batch's sender.
 	receipts  []Receipt // as many as drafts
@@ -141,6 +147,8 @@ func (b *Broker) complete(r *request, j *Job) {
 // finish makes the result of the job's one request its own.
 func (j *Job) finish() error {
 	r := &j.whole
+	r.conclude()
+
 	if j.Admission = r.admission; r.err == nil {
 		j.Receipts, j.Replayed = r.receipts, r.replayed
 	}

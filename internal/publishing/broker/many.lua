@@ -1,8 +1,9 @@
--- Publishes the notifications of one request, all or none. All are stored before any is announced, so what
--- is announced can be read.
+-- Publishes the notifications of one piece of a request (pieces.go), all or none. All are stored before any is
+-- announced, so what is announced can be read. offset is the number of the request's notifications before them.
 --
 -- A tail of '' is that of the row before. With an idempotency key, the first row has its record, which lives
--- for recordLife ms, and print is the fingerprint of the request.
+-- for recordLife ms, and print is the fingerprint of the request. Each piece appends its results to the record.
+-- If the record already goes beyond offset, the script only replays it.
 --
 -- Returns the lines of start.lua, with one for the request: the result of each row as announce returns
 -- it, and a word with each row's '1' or '0'. It may also be FAILED, DENIED, or a line of record.lua.
@@ -11,7 +12,7 @@
 --#include limit.lua if LIMITED
 --#settings LIMITED DENIED
 --#keys record?
---#args print recordLife
+--#args print recordLife offset:number
 
 local rows = {}
 for i = 1, rowCount do
@@ -37,13 +38,23 @@ local function storeAll()
 end
 
 local function publishAll(record)
+  local earlierResults, earlierOnline = '', ''
   if record and redis.call('EXISTS', record) == 1 then
     local line, isReplay = readRecord(record, print)
-    if isReplay then
-      redis.call('PEXPIRE', record, longerLife(record, recordLife)) -- a write for WAIT, as in each.lua
+    if not isReplay then
+      return line
     end
-    return line
+
+    earlierResults, earlierOnline = string.match(line, '^%S+ %S+ (.* )(%S*)$')
+    if #earlierOnline > offset or earlierOnline == '' then -- a record of release 0.1.0 lacks that word, and is complete
+      redis.call('PEXPIRE', record, longerLife(record, recordLife)) -- a write for WAIT, as in each.lua
+      return line
+    end
   end
+  if record and #earlierOnline < offset then -- as after a failover
+    error('the idempotency record lacks the earlier notifications of this request', 0)
+  end
+
   local entries, results, online = storeAll(), {}, {}
   local othersStored = next(entries) ~= nil
   for i, n in ipairs(rows) do
@@ -51,7 +62,7 @@ local function publishAll(record)
   end
   results, online = table.concat(results, ' '), table.concat(online)
   if record then
-    writeRecord(record, print, results, online, recordLife)
+    writeRecord(record, print, earlierResults .. results, earlierOnline .. online, recordLife)
   end
   return results .. ' ' .. online
 end

@@ -27,7 +27,7 @@ func (b *Broker) doParts(ctx context.Context, j *Job) error {
 	others := parts
 	if j.Idempotency.First {
 		if b.run(ctx, j, parts[:1]); parts[0].err != nil {
-			return parts[0].err
+			return j.collect(parts[:1])
 		}
 		others = parts[1:]
 	}
@@ -85,6 +85,7 @@ func (b *Broker) parts(ctx context.Context, j *Job) (parts []*request) {
 func (j *Job) collect(parts []*request) (err error) {
 	receipts, replayed, failed := make([]Receipt, len(j.Drafts)), true, 0
 	for _, r := range parts {
+		r.conclude()
 		if r.err != nil {
 			failed++
 			if err == nil || errors.Is(r.err, errReplicas) { // any other error says that nothing was stored

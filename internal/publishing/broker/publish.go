@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"strings"
 
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
@@ -23,7 +24,7 @@ type Receipt struct {
 	Repeated bool // PublishCopies has published or skipped it before; only ID and Skip are set
 
 	// Err is why a notification was not published though others of its request were; the other
-	// fields are zero then. It happens on a Redis Cluster, and with PublishTickets.
+	// fields are zero then. It happens on a Redis Cluster, and with PublishTickets or PublishCopies.
 	Err error
 
 	quiet bool // it was stored in quiet hours; only until reportDecisions
@@ -57,15 +58,18 @@ func (b *Broker) RecordKey(i Idempotency, userID string) string {
 	return b.idempotencyKey(i) + ":{" + redisx.SlotTag(redisx.Slot(b.keys.Log(userID))) + "}" + hex.EncodeToString(h[:16])
 }
 
-// Publish stores and announces the drafts, all or none, in one script and one round trip.
+// Publish stores and announces the drafts. As many as fit into one script are published all or none, in one round
+// trip. More take several, and can end with an *IncompleteError: the same call again, with its idempotency key,
+// publishes the rest.
+//
 // It returns a receipt for each draft, in order. With an idempotency key that was used
 // before it returns the first receipts and replayed == true. Concurrent publishes share
 // their round trip and their script.
 //
 // Drafts may share a message: consecutive drafts with the same slice send it once.
 //
-// On a Redis Cluster only the drafts of one user are published all or none, and those of each
-// server in one round trip. If it fails for some users only, err is nil and their receipts
+// On a Redis Cluster that holds for the drafts of each user, and the users of a server share their
+// round trips. If it fails for some users only, err is nil and their receipts
 // have Err set. The same call again, with its idempotency key, publishes for them alone.
 //
 // A context that ends before the publish is sent withdraws it. Redis runs no publish later
@@ -78,6 +82,16 @@ func (b *Broker) Publish(ctx context.Context, drafts []notify.Draft, idem Idempo
 	j := &Job{Drafts: drafts, Idempotency: idem}
 	err := b.Do(ctx, j)
 	return j.Receipts, j.Replayed, err
+}
+
+// Completed reports whether a single server's idempotency record has the results of all of a request's drafts.
+func (b *Broker) Completed(ctx context.Context, idem Idempotency, drafts int) bool {
+	ctx, cancel := b.budget(ctx)
+	defer cancel()
+
+	results := b.rdb.HGet(ctx, b.idempotencyKey(idem), answerField).Val()
+
+	return len(strings.Fields(results)) == 1+2*drafts
 }
 
 // Published returns how many notifications this node has published, once for each recipient. It leaves out

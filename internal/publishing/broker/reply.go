@@ -51,7 +51,9 @@ func (c *call) readLines(lines string) error {
 	}
 	for _, r := range c.requests {
 		if r.guards == nil {
-			r.replayed, r.err = readLine(cut(&lines, "\n"), r.receipts)
+			line := cut(&lines, "\n")
+			r.coverReplay(line)
+			r.replayed, r.err = readLine(line, r.receipts)
 		}
 		for i := range r.guards {
 			replayed, err := readLine(cut(&lines, "\n"), r.receipts[i:i+1])
@@ -61,6 +63,18 @@ func (c *call) readLines(lines string) error {
 		}
 	}
 	return nil
+}
+
+// coverReplay gives a piece a receipt for each result, if its line is a replay of the idempotency record.
+func (r *request) coverReplay(line string) {
+	if r.allReceipts == nil || !strings.HasPrefix(line, verdictReplay) {
+		return
+	}
+
+	results := strings.Count(line, " ")/2 - 1 // each has two words, and the line has three more
+	if results > r.offset && results <= len(r.allReceipts) {
+		r.offset, r.receipts = 0, r.allReceipts[:results]
+	}
 }
 
 // cut returns the beginning of a text up to a separator, and leaves the rest in it.

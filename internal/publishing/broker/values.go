@@ -24,6 +24,8 @@ func (c *call) Value(name string) string {
 		return c.requests[0].admitKey
 	case "print":
 		return c.requests[0].print
+	case "offset":
+		return strconv.Itoa(c.requests[0].offset)
 	case "recordLife":
 		if c.requests[0].commits {
 			return milliseconds(c.b.o.commitLife())
