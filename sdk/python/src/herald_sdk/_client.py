@@ -31,17 +31,19 @@ _ALL_EVENTS: Any = object()
 class Herald:
     """A client for one Herald gateway.
 
-    Create it once, and use it for all of your calls. It keeps no connections open, so threads and
-    forked processes can share it.
+    Create it once, and use it for all of your calls. Threads and forked processes can share it.
+    It reuses a connection that has been idle for less than 30 seconds, and closes its connections
+    when it is garbage-collected. A forked process opens its own.
 
     A failed call raises a `HeraldError`. The client first retries network errors, timeouts,
     incomplete responses, the statuses 408, 429, 502, 503 and 504, and the code
-    `idempotency_in_progress`.
+    `idempotency_in_progress`. If a reused connection ends without a response, the client repeats
+    the request on a new connection, even if `retry_for` is 0.
 
     A few calls would take effect twice if they were repeated: `create_session`,
     `resend_notification`, `resend_and_lift_suppression`, `discard_messages` without `before`, and
     `update_live` without a `version`. The client retries them only after a 429, or if it couldn't
-    connect.
+    connect. They reuse a connection only within a second of its last response.
 
     Long lists of users are split into several requests. The client sends them in order, and stops
     at the first one that fails.

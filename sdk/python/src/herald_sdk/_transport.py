@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import ipaddress
 import math
 import random
 import re
@@ -8,14 +7,15 @@ import socket
 import ssl
 import threading
 import time
-import urllib.request
+import weakref
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from email.utils import mktime_tz, parsedate_tz
-from http.client import HTTPException, HTTPResponse, IncompleteRead
+from http.client import HTTPException, HTTPResponse
 from typing import Any, Callable
 from urllib.parse import urlsplit
 
+from ._connections import ConnectionPool, StaleConnectionError
 from ._error import HeraldError
 from ._json import parse_object
 from ._warnings import log_once
@@ -23,6 +23,10 @@ from ._warnings import log_once
 _RETRY_SECONDS = 30
 _RATE_LIMITED_RETRY_SECONDS = 180
 _RETRY_STATUSES = (408, 429, 502, 503, 504)
+# Less than the idle timeouts of the gateway and of common load balancers.
+_IDLE_SECONDS = 30
+# A call that cannot be repeated must not meet a server that is just closing an idle connection.
+_ONCE_IDLE_SECONDS = 1
 PRINTABLE = re.compile(r"[!-~]+")
 
 
@@ -78,15 +82,8 @@ class Transport:
         self._timeout = timeout
         self.warn = on_warning or log_once
         self._cancel = cancel or threading.Event()
-        # It has no handler for redirects, so the key goes only to the configured URL.
-        self._opener = urllib.request.OpenerDirector()
-        self._opener.addheaders = [("User-Agent", "herald-sdk")]  # some CDNs block urllib's
-        if not _is_loopback(urlsplit(self._url).hostname or ""):
-            self._opener.add_handler(urllib.request.ProxyHandler())
-        self._opener.add_handler(urllib.request.HTTPHandler())
-        if self._url.lower().startswith("https:"):
-            context = ssl_context or ssl.create_default_context()
-            self._opener.add_handler(urllib.request.HTTPSHandler(context=context))
+        self._pool = ConnectionPool(self._url, ssl_context)
+        weakref.finalize(self, self._pool.close)
 
     def send(self, call: Call) -> Any:
         started = time.monotonic()
@@ -95,14 +92,19 @@ class Transport:
         maybe_done = False
         last = ""
         left = call.limit
+        max_idle = _ONCE_IDLE_SECONDS if call.once else _IDLE_SECONDS
         while not self._cancel.is_set():
             try:
-                return self._attempt(call, min(self._timeout + call.wait, left))
+                return self._attempt(call, min(self._timeout + call.wait, left), max_idle)
             except HeraldError as error:
+                max_idle = 0  # a new connection may reach a node that works
                 deletes_one = call.method == "DELETE" and not call.always_found
                 if maybe_done and deletes_one and error.code == "not_found":
                     return None  # an earlier attempt has deleted it, and its response was lost
                 maybe_done = maybe_done or not _had_no_effect(error)
+                left = started + call.limit - time.monotonic()
+                if isinstance(error.__cause__, StaleConnectionError) and not call.once and left > 0:
+                    continue  # also without retries, because reuse must not make a call fail
                 if self._retry_for is not None:
                     budget = self._retry_for
                 elif error.status == 429:
@@ -119,18 +121,18 @@ class Transport:
             backoff = min(2 * backoff, 5)
         raise HeraldError("cancelled", f"the call was cancelled{last}")
 
-    def _attempt(self, call: Call, timeout: float) -> Any:
-        headers = {"Authorization": f"Bearer {self._api_key}", **call.headers}
+    def _attempt(self, call: Call, timeout: float, max_idle: float) -> Any:
+        headers = {
+            "Authorization": f"Bearer {self._api_key}",
+            "User-Agent": "herald-sdk",
+            **call.headers,
+        }
         if call.body is not None:
             headers["Content-Type"] = "application/json"
-        url = self._url + call.path
-        request = urllib.request.Request(url, call.body, headers, method=call.method)
         try:
-            with self._opener.open(request, timeout=timeout) as response:
-                delimited = response.length is not None or response.chunked
-                body = response.read()
-            if not body and not delimited:  # http.client takes a cut for the end of the headers
-                raise IncompleteRead(body)
+            response, body = self._pool.request(
+                call.method, call.path, call.body, headers, timeout, max_idle
+            )
         except (OSError, HTTPException) as cause:
             why = cause if isinstance(cause, OSError) else type(cause).__name__
             detail = f"no complete response from {self._url}: {why}"
@@ -152,17 +154,6 @@ def _is_gateway_url(url: str) -> bool:
     except ValueError:
         return False
     return bool(valid and "@" not in parts.netloc and re.fullmatch(r"[!$->@-~]+", url))
-
-
-def _is_loopback(host: str) -> bool:
-    """Whether the host is this machine, which a proxy cannot reach (RFC 6761, 6.3)."""
-    try:
-        # inet_aton also reads short forms such as 127.1.
-        address = ipaddress.ip_address(host if ":" in host else socket.inet_aton(host))
-    except (OSError, ValueError):
-        return f".{host.rstrip('.')}".endswith(".localhost")
-    address = getattr(address, "ipv4_mapped", None) or address
-    return address.is_loopback or address.is_unspecified
 
 
 def _failure(response: HTTPResponse, problem: dict[str, Any], cost: int) -> HeraldError:
@@ -192,5 +183,5 @@ def _seconds_to_wait(header: str) -> float | None:
 
 def _had_no_effect(error: HeraldError) -> bool:
     """Whether the request was rejected, or no connection was made."""
-    reason = getattr(error.__cause__, "reason", None)
-    return error.status == 429 or isinstance(reason, (ConnectionRefusedError, socket.gaierror))
+    unconnected = isinstance(error.__cause__, (ConnectionRefusedError, socket.gaierror))
+    return error.status == 429 or unconnected
