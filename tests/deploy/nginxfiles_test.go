@@ -242,3 +242,31 @@ func TestNginxEndsClosedStreams(t *testing.T) {
 		}
 	}
 }
+
+// Debian's nginx.conf turns gzip on, and has a line for JSON that many sites enable.
+func TestNginxCompressesNoInbox(t *testing.T) {
+	t.Parallel()
+	redistest.Require(t, "nginx")
+	g := gatewaytest.Start(t, patientSettings(redistest.Start(t).URL())...)
+	g.Publish("42", `"`+strings.Repeat("x", 4000)+`"`)
+
+	for file, c := range map[string]struct {
+		prefix    string
+		addresses []string
+	}{
+		"nginx-nodes.conf": {"/herald", nodeAddresses(g.Addr(), []string{g.Addr(), g.Addr(), g.Addr()})},
+		"nginx-site.conf":  {"", []string{"127.0.0.1:3000", g.Addr()}},
+	} {
+		t.Run(file, func(t *testing.T) {
+			n := startInConfD(t, file, 768, append(c.addresses, "# gzip_types", "gzip_types")...)
+			header := http.Header{"Accept-Encoding": {"gzip"}, "Authorization": {"Bearer " + gatewaytest.UserToken("42")}}
+
+			for _, path := range []string{"/inbox", "/poll?wait=0&since=0"} {
+				response := do(t, client(t, "127.0.0.1"), "GET", n.URL()+c.prefix+path, "", header)
+				if !strings.Contains(response.Body, strings.Repeat("x", 4000)) {
+					t.Errorf("%s has no plain message: %.100q", path, response.Body)
+				}
+			}
+		})
+	}
+}
