@@ -80,25 +80,20 @@ func (e entries) export(ctx context.Context, userIDs []string, write writer) err
 		return err
 	}
 
-	for n, userID := range userIDs {
-		words, err := e.read(ctx, keys[n])
-		if err != nil {
-			return redisx.Unavailable("export "+e.family.Name, err)
-		}
-
+	return e.readEach(ctx, keys, func(n int, words []string) error {
 		for i := 0; i < len(words); i += 2 {
-			var record any = entry{Type: e.family.Suffix(), UserID: userID, Field: words[i], Value: words[i+1], ExpiresAt: ends[keys[n]]}
+			var record any = entry{Type: e.family.Suffix(), UserID: userIDs[n], Field: words[i], Value: words[i+1], ExpiresAt: ends[keys[n]]}
 			if !utf8.ValidString(words[i]) || !utf8.ValidString(words[i+1]) { // JSON would corrupt it
 				record = errors.New("it is not UTF-8")
 			}
 
-			if err := write(userID, record); err != nil {
+			if err := write(userIDs[n], record); err != nil {
 				return err
 			}
 		}
-	}
 
-	return nil
+		return nil
+	})
 }
 
 func (e entries) expires() bool { return e.family == nil || e.family.Ends != keyschema.AtErasure }
@@ -135,41 +130,121 @@ func (e entries) readEnds(ctx context.Context, keys []string) (ends map[string]i
 	return ends, now, nil
 }
 
-// read returns a key's entries, as alternating fields and values.
-func (e entries) read(ctx context.Context, key string) (words []string, _ error) {
+// maxReadEntries is the most entries that one round trip reads, unless a single key has more.
+const maxReadEntries = 10_000
+
+// readEach calls f with the index and the entries of each key, as alternating fields and values.
+func (e entries) readEach(ctx context.Context, keys []string, f func(i int, words []string) error) error {
+	sizes, err := e.count(ctx, keys)
+	if err != nil {
+		return err
+	}
+
+	for from := 0; from < len(keys); {
+		to, total := from+1, sizes[from]
+		for to < len(keys) && total+sizes[to] <= maxReadEntries {
+			total += sizes[to]
+			to++
+		}
+
+		lists, err := e.read(ctx, keys[from:to])
+		if err != nil {
+			return err
+		}
+
+		for i, words := range lists {
+			if err := f(from+i, words); err != nil {
+				return err
+			}
+		}
+		from = to
+	}
+
+	return nil
+}
+
+// count returns how many entries each key has.
+func (e entries) count(ctx context.Context, keys []string) ([]int, error) {
 	ctx, cancel := context.WithTimeout(ctx, e.o.Budget)
 	defer cancel()
 
-	switch e.family.Type {
-	case keyschema.Hash:
-		fields, err := e.rdb.HGetAll(ctx, key).Result()
-		for field, value := range fields {
+	replies := make([]*redis.IntCmd, len(keys))
+	redisx.PipelineEach(ctx, e.rdb, keys, func(p redisx.Pipeline, i int) {
+		switch e.family.Type {
+		case keyschema.Hash:
+			replies[i] = p.HLen(ctx, keys[i])
+		case keyschema.Set:
+			replies[i] = redis.NewIntCmd(ctx, "scard", keys[i])
+			_ = p.Process(ctx, replies[i]) // only queues it
+		case keyschema.ZSet:
+			replies[i] = p.ZCard(ctx, keys[i])
+		default:
+			replies[i] = p.Exists(ctx, keys[i])
+		}
+	})
+
+	sizes := make([]int, len(keys))
+	for i, reply := range replies {
+		if reply.Err() != nil {
+			return nil, redisx.Unavailable("count "+e.family.Name, reply.Err())
+		}
+		sizes[i] = int(reply.Val())
+	}
+
+	return sizes, nil
+}
+
+// read returns each key's entries, as alternating fields and values.
+func (e entries) read(ctx context.Context, keys []string) ([][]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, e.o.Budget)
+	defer cancel()
+
+	replies := make([]redis.Cmder, len(keys))
+	redisx.PipelineEach(ctx, e.rdb, keys, func(p redisx.Pipeline, i int) {
+		switch e.family.Type {
+		case keyschema.Hash:
+			replies[i] = p.HGetAll(ctx, keys[i])
+		case keyschema.Set:
+			replies[i] = p.SMembers(ctx, keys[i])
+		case keyschema.ZSet:
+			replies[i] = p.ZRangeWithScores(ctx, keys[i], 0, -1)
+		default:
+			replies[i] = p.Get(ctx, keys[i])
+		}
+	})
+
+	lists := make([][]string, len(keys))
+	for i, reply := range replies {
+		switch err := reply.Err(); {
+		case err == nil:
+			lists[i] = wordsOf(reply)
+		case !errors.Is(err, redis.Nil): // otherwise the key has just been removed
+			return nil, redisx.Unavailable("read "+e.family.Name, err)
+		}
+	}
+
+	return lists, nil
+}
+
+func wordsOf(reply redis.Cmder) (words []string) {
+	switch reply := reply.(type) {
+	case *redis.MapStringStringCmd:
+		for field, value := range reply.Val() {
 			words = append(words, field, value)
 		}
-
-		return words, err
-	case keyschema.Set:
-		members, err := e.rdb.SMembers(ctx, key).Result()
-		for _, member := range members {
+	case *redis.StringSliceCmd:
+		for _, member := range reply.Val() {
 			words = append(words, member, "")
 		}
-
-		return words, err
-	case keyschema.ZSet:
-		members, err := e.rdb.ZRangeWithScores(ctx, key, 0, -1).Result()
-		for _, z := range members {
+	case *redis.ZSliceCmd:
+		for _, z := range reply.Val() {
 			words = append(words, z.Member.(string), strconv.FormatFloat(z.Score, 'f', -1, 64))
 		}
-
-		return words, err
+	case *redis.StringCmd:
+		words = []string{"", reply.Val()}
 	}
 
-	value, err := e.rdb.Get(ctx, key).Result()
-	if errors.Is(err, redis.Nil) { // the key has just been removed
-		return nil, nil
-	}
-
-	return []string{"", value}, err
+	return words
 }
 
 func (e entries) parse(l *line) any {

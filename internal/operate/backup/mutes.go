@@ -9,12 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"herald/internal/notify"
 	"herald/internal/recipients"
 	"herald/internal/redis/keyschema"
-	"herald/internal/redis/redisx"
 )
 
 // mutes imports and exports the resources that users have muted. It uses generic entry records, but validates them as
@@ -87,33 +84,24 @@ func (b *Backup) firstOverLimit(ctx context.Context, f *keyschema.Family, added 
 			keys[i] = f.Of(b.o.Keys, userID)
 		}
 
-		within, cancel := context.WithTimeout(ctx, b.o.Budget)
-		counts := make([]*redis.IntCmd, len(keys))
-		redisx.PipelineEach(within, b.rdb, keys, func(p redisx.Pipeline, i int) {
-			if f.Type == keyschema.Hash {
-				counts[i] = p.HLen(within, keys[i])
-			} else {
-				counts[i] = p.ZCard(within, keys[i])
-			}
-		})
-		cancel()
+		sizes, err := entries{b, f}.count(ctx, keys)
+		if err != nil {
+			return "", err
+		}
 
 		for i, userID := range userIDs {
-			stored, err := int(counts[i].Val()), counts[i].Err()
-			if err != nil {
-				return "", redisx.Unavailable("count "+f.Suffix(), err)
-			}
+			stored := sizes[i]
 			if stored+len(added[userID]) <= limit {
 				continue
 			}
 
-			words, err := entries{b, f}.read(ctx, keys[i])
+			lists, err := entries{b, f}.read(ctx, keys[i:i+1])
 			if err != nil {
-				return "", redisx.Unavailable("read "+f.Suffix(), err)
+				return "", err
 			}
 
 			names := slices.Clone(added[userID])
-			for pair := range slices.Chunk(words, 2) {
+			for pair := range slices.Chunk(lists[0], 2) {
 				names = append(names, pair[0])
 			}
 

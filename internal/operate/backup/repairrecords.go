@@ -200,24 +200,36 @@ func (e *exporter) exportForRepair(ctx context.Context, keys []string) error {
 		return err
 	}
 
+	byFamily := map[*keyschema.Family][]string{}
 	for _, key := range keys {
-		words, err := entries{e.Backup, copiedFamily(key, e.o.Keys.Prefix)}.read(ctx, key)
+		family := copiedFamily(key, e.o.Keys.Prefix)
+		byFamily[family] = append(byFamily[family], key)
+	}
+
+	for family, keys := range byFamily {
+		err := entries{e.Backup, family}.readEach(ctx, keys, func(i int, words []string) error {
+			e.writeCopy(keys[i], words, ends[keys[i]])
+			return nil
+		})
 		if err != nil {
-			return redisx.Unavailable("copy a key", err)
-		}
-
-		record := keyRecord{Type: keyKind.name, Key: strings.TrimPrefix(key, e.o.Keys.Prefix), ExpiresAt: ends[key]}
-		size := 0
-		for i := 0; i < len(words); i += 2 {
-			record.Values = append(record.Values, []byte(words[i]), []byte(words[i+1]))
-			size += len(words[i]) + len(words[i+1])
-
-			if size >= maxPartBytes || i+2 == len(words) {
-				_ = e.write(keyKind, key, record)
-				record.Values, size = nil, 0
-			}
+			return err
 		}
 	}
 
 	return nil
+}
+
+// writeCopy writes the key records of one key. Flush reports errors.
+func (e *exporter) writeCopy(key string, words []string, expiresAt int64) {
+	record := keyRecord{Type: keyKind.name, Key: strings.TrimPrefix(key, e.o.Keys.Prefix), ExpiresAt: expiresAt}
+	size := 0
+	for i := 0; i < len(words); i += 2 {
+		record.Values = append(record.Values, []byte(words[i]), []byte(words[i+1]))
+		size += len(words[i]) + len(words[i+1])
+
+		if size >= maxPartBytes || i+2 == len(words) {
+			_ = e.write(keyKind, key, record)
+			record.Values, size = nil, 0
+		}
+	}
 }

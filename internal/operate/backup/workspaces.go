@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -76,9 +77,23 @@ func (b *Backup) registeredWorkspaces() kind {
 		parse:    func(l *line) any { return record{name, l.id("id"), take(l, "workspace", workspaces.Parse)} },
 		warnings: func(r any) []string { return topics.Doubts("the workspace's id", r.(record).ID) },
 		store: func(ctx context.Context, records []any) error {
-			for _, r := range records {
-				if err := store.Put(ctx, r.(record).ID, r.(record).Workspace); err != nil {
-					return err
+			keys := make([]string, len(records))
+			for i, r := range records {
+				keys[i] = store.Key(r.(record).ID)
+			}
+
+			ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
+			defer cancel()
+
+			replies := make([]*redis.StatusCmd, len(keys))
+			redisx.PipelineEach(ctx, b.rdb, keys, func(p redisx.Pipeline, i int) {
+				text, _ := json.Marshal(records[i].(record).Workspace) // strings always encode
+				replies[i] = p.Set(ctx, keys[i], text, 0)
+			})
+
+			for _, reply := range replies {
+				if reply.Err() != nil {
+					return redisx.Unavailable("store a workspace", reply.Err())
 				}
 			}
 
