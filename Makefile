@@ -120,6 +120,9 @@ bench-release: ## normal use and its parts against the last release, in about 15
 bench-instructions: ## Redis's instructions per operation against the last release; needs valgrind; LOADS= selects
 	scripts/pair.sh $(or $(LOADS),count-cluster-keyed count-cluster-normal count-batch count-keyed count-normal count-group)
 
+bench-features: ## round trips, commands, bytes and time of the less used features at two sizes, in two minutes; FEATURE=import selects
+	REQUIRE_TOOLS=1 go test -count=1 -v -timeout 30m -run 'MeasureFeatures/$(FEATURE)' ./tests/box -measure
+
 ##@ Releases and upkeep
 
 release: ## dist/: archives for linux and darwin, amd64 and arm64, their modules, and SHA256SUMS
