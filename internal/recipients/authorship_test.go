@@ -56,7 +56,7 @@ func importText(t *testing.T, s *Store, userID, workspace string, text []byte) e
 	if workspace != "" {
 		d, err := ParseWorkspaceDocument(text)
 
-		return errors.Join(err, s.ImportWorkspace(t.Context(), userID, workspace, d))
+		return errors.Join(err, s.ImportWorkspaces(t.Context(), []WorkspaceImport{{userID, workspace, d}}))
 	}
 
 	d := mustParse(t, string(text))

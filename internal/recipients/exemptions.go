@@ -154,33 +154,32 @@ func (s *Store) updateExemptionsInWorkspaces(ctx context.Context, userID string,
 		return err
 	}
 
+	follow := func(workspace string, d *Document) error {
+		d.updateExemptions(new(d.clone()), workspace, was, is, restoring)
+		return nil
+	}
+
+	var affected []string
 	for workspace, stored := range documents {
-		follow := func(d *Document) error {
-			d.updateExemptions(new(d.clone()), workspace, was, is, restoring)
-			return nil
-		}
-
 		before := stored.storedJSON()
-		_ = follow(&stored)
-		if bytes.Equal(before, stored.storedJSON()) {
-			continue
-		}
-
-		if _, err := s.updateWorkspace(ctx, userID, workspace, restoring, follow); err != nil {
-			return err
+		_ = follow(workspace, &stored)
+		if !bytes.Equal(before, stored.storedJSON()) {
+			affected = append(affected, workspace)
 		}
 	}
 
-	return nil
+	_, err = s.updateWorkspaces(ctx, userID, affected, restoring, follow)
+
+	return err
 }
 
 // updateExemptionsInWorkspace calls updateExemptions during a write of one workspace's document.
-func (s *Store) updateExemptionsInWorkspace(ctx context.Context, userID, workspace string, old, d *Document, why purpose) error {
+func (s *Store) updateExemptionsInWorkspace(readGeneral generalReader, workspace string, old, d *Document, why purpose) error {
 	if len(d.spared) == 0 {
 		return nil
 	}
 
-	record, err := s.read(ctx, userID)
+	record, err := readGeneral()
 	if err != nil {
 		return err
 	}

@@ -130,15 +130,11 @@ func (s *Store) unsubscribeFromEntry(ctx context.Context, userID, entry string) 
 	}
 
 	in := writeIntent{method: ByLink, repeats: entry}
-	for _, workspace := range affected {
-		d, err := s.updateWorkspace(ctx, userID, workspace, optingOut, func(d *Document) error {
-			return turnOffEntry(d, workspace, entry, before, after)
-		})
-		if err != nil {
-			return nil, err
-		}
-
-		in.changes = in.changes.followedBy(d.intent.changes)
+	in.changes, err = s.updateWorkspaces(ctx, userID, affected, optingOut, func(workspace string, d *Document) error {
+		return turnOffEntry(d, workspace, entry, before, after)
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	// Pass the purpose restoring, which makes s.update leave the workspaces' preferences alone. With any other purpose,

@@ -153,7 +153,7 @@ func (s *Store) clearOptIns(ctx context.Context, userID string, list []turnedOff
 	return s.clearOptInsWhere(ctx, userID, list, func(string) bool { return true })
 }
 
-func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turnedOff, selected func(workspace string) bool) (cleared switchChanges, _ error) {
+func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turnedOff, selected func(workspace string) bool) (switchChanges, error) {
 	if len(list) == 0 {
 		return nil, nil
 	}
@@ -171,21 +171,15 @@ func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turn
 		return changed
 	}
 
+	var affected []string
 	for workspace, d := range documents {
-		if !selected(workspace) || !clearAll(&d) {
-			continue
+		if selected(workspace) && clearAll(&d) {
+			affected = append(affected, workspace)
 		}
-
-		written, err := s.updateWorkspace(ctx, userID, workspace, optingOut, func(d *Document) error {
-			clearAll(d)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-
-		cleared = cleared.followedBy(written.intent.changes)
 	}
 
-	return cleared, nil
+	return s.updateWorkspaces(ctx, userID, affected, optingOut, func(_ string, d *Document) error {
+		clearAll(d)
+		return nil
+	})
 }

@@ -66,16 +66,14 @@ func (s *Store) Resubscribe(ctx context.Context, userID string, r Resubscription
 
 	// Write the general preferences last. Doing so deletes the records of the general unsubscribes, which list the
 	// opt-ins to restore in each workspace. A retry still needs those records if a workspace's write fails.
-	for _, workspace := range slices.Backward(e.workspaces()) {
-		err = s.updateIn(ctx, userID, workspace, restoring, func(d *Document) error {
-			return s.applyResubscribe(ctx, userID, workspace, d, e)
-		})
-		if errors.Is(err, errUnsubscribedAgain) {
-			err = redisx.Unavailable("resubscribe", err)
-		}
-		if err != nil {
-			return nil, nil, err
-		}
+	err = s.restore(ctx, userID, e.workspaces(), func(workspace string, d *Document) error {
+		return s.applyResubscribe(ctx, userID, workspace, d, e)
+	})
+	if errors.Is(err, errUnsubscribedAgain) {
+		err = redisx.Unavailable("resubscribe", err)
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 
 	return e.ended, e.left, nil
@@ -145,13 +143,14 @@ func (e resubscribePlan) needsConsent() bool {
 	return complaintHolds || slices.ContainsFunc(e.ended, Unsubscribe.NeedsConsent)
 }
 
-// workspaces returns the workspaces whose documents change, sorted.
+// workspaces returns the workspaces whose documents change, in descending order.
 func (e resubscribePlan) workspaces() []string {
 	var names []string
 	for _, u := range e.ended {
 		names = slices.AppendSeq(append(names, u.Workspace), maps.Keys(u.replaced))
 	}
 	slices.Sort(names)
+	slices.Reverse(names)
 
 	return slices.Compact(names)
 }

@@ -178,6 +178,18 @@ func (s *Store) updateIn(ctx context.Context, userID, workspace string, why purp
 	return err
 }
 
+// restore changes the documents of some workspaces, and then the general one if workspaces contains "".
+func (s *Store) restore(ctx context.Context, userID string, workspaces []string, change func(workspace string, d *Document) error) error {
+	_, err := s.updateWorkspaces(ctx, userID, without(slices.Clone(workspaces), ""), restoring, change)
+	if err != nil || !slices.Contains(workspaces, "") {
+		return err
+	}
+
+	_, err = s.update(ctx, userID, restoring, func(d *Document) error { return change("", d) })
+
+	return err
+}
+
 // muteIfNew mutes a resource and returns it. It returns the zero value if the resource was already muted.
 func (s *Store) muteIfNew(ctx context.Context, userID string, resource notify.Thing) (notify.Thing, error) {
 	already, err := s.MutesAmong(ctx, userID, []notify.Thing{resource})
@@ -328,11 +340,11 @@ func (s *Store) Undo(ctx context.Context, userID, token string) error {
 		return err
 	}
 
-	for workspace, change := range u.Documents {
-		err = s.updateIn(ctx, userID, workspace, restoring, change.revert)
-		if err != nil {
-			return err
-		}
+	err = s.restore(ctx, userID, slices.Collect(maps.Keys(u.Documents)), func(workspace string, d *Document) error {
+		return u.Documents[workspace].revert(d)
+	})
+	if err != nil {
+		return err
 	}
 
 	return s.markUndone(ctx, userID, token)

@@ -51,9 +51,9 @@ func (d *Document) workspaceRecord() string {
 	return string(record) + "\n" + string(d.storedJSON())
 }
 
-// workspaceDocumentOf parses a workspace's record. It returns an empty document for "" and for a damaged record, which
+// WorkspaceDocumentOf parses a workspace's record. It returns an empty document for "" and for a damaged record, which
 // the next write replaces.
-func workspaceDocumentOf(record string) Document {
+func WorkspaceDocumentOf(record string) Document {
 	d, _ := documentOf(record)
 	d.scoped = true
 
@@ -68,7 +68,11 @@ func (s *Store) readWorkspace(ctx context.Context, userID, workspace string) (re
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	record, err := s.rdb.HGet(ctx, s.workspacesKey(userID), workspace).Result()
+	return workspaceRecordIn(s.rdb.HGet(ctx, s.workspacesKey(userID), workspace))
+}
+
+func workspaceRecordIn(reply *redis.StringCmd) (string, error) {
+	record, err := reply.Result()
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return "", redisx.Unavailable("read preferences", err)
 	}
@@ -80,7 +84,7 @@ func (s *Store) readWorkspace(ctx context.Context, userID, workspace string) (re
 func (s *Store) GetWorkspace(ctx context.Context, userID, workspace string) (Document, error) {
 	record, err := s.readWorkspace(ctx, userID, workspace)
 
-	return workspaceDocumentOf(record), err
+	return WorkspaceDocumentOf(record), err
 }
 
 // GetWorkspaces returns all of a user's workspace documents, keyed by workspace.
@@ -95,7 +99,7 @@ func (s *Store) GetWorkspaces(ctx context.Context, userID string) (map[string]Do
 
 	documents := make(map[string]Document, len(records))
 	for workspace, record := range records {
-		documents[workspace] = workspaceDocumentOf(record)
+		documents[workspace] = WorkspaceDocumentOf(record)
 	}
 
 	return documents, nil
@@ -118,7 +122,7 @@ func (s *Store) queueWorkspaces(ctx context.Context, p redisx.Pipeline, userID s
 		documents := map[string]*Document{}
 		for i, value := range records.Val() {
 			if record, ok := value.(string); ok {
-				documents[workspaces[i]] = new(workspaceDocumentOf(record))
+				documents[workspaces[i]] = new(WorkspaceDocumentOf(record))
 			}
 		}
 
@@ -132,27 +136,44 @@ func (s *Store) UpdateWorkspace(ctx context.Context, userID, workspace string, c
 	return s.updateWorkspace(ctx, userID, workspace, choosing, change)
 }
 
-// ImportWorkspace is like Store.PutEach, but for one document from ParseWorkspaceDocument.
-func (s *Store) ImportWorkspace(ctx context.Context, userID, workspace string, imported Document) error {
-	record, err := s.read(ctx, userID)
+// WorkspaceImport is a user's document for a workspace, from ParseWorkspaceDocument.
+type WorkspaceImport struct {
+	UserID, Workspace string
+	Document          Document
+}
+
+// ImportWorkspaces is like Store.PutEach, but for workspaces' documents. It stops at the first error, which names the
+// user and the workspace.
+func (s *Store) ImportWorkspaces(ctx context.Context, list []WorkspaceImport) error {
+	updates := make([]workspaceUpdate, len(list))
+	for i, imported := range list {
+		why := choosing
+		if len(imported.Document.Unsubscribed) > 0 { // an unsubscribe is stored even beyond MaxWorkspaces
+			why = optingOut
+		}
+
+		updates[i] = workspaceUpdate{imported.UserID, imported.Workspace, why, func(d *Document, readGeneral generalReader) error {
+			record, err := readGeneral()
+			if err != nil {
+				return err
+			}
+			general, _ := documentOf(record) // a damaged document has no unsubscribes
+
+			stored := *d
+			*d = imported.Document.clone()
+
+			return d.mergeImport(&stored, &general)
+		}}
+	}
+
+	written, err := s.applyEach(ctx, updates)
 	if err != nil {
-		return err
-	}
-	general, _ := documentOf(record) // a damaged document has no unsubscribes
+		failed := list[len(written)]
 
-	why := choosing
-	if len(imported.Unsubscribed) > 0 { // an unsubscribe is stored even beyond MaxWorkspaces
-		why = optingOut
+		return fmt.Errorf("user %q, workspace %q: %w", failed.UserID, failed.Workspace, err)
 	}
 
-	_, err = s.updateWorkspace(ctx, userID, workspace, why, func(d *Document) error {
-		stored := *d
-		*d = imported.clone()
-
-		return d.mergeImport(&stored, &general)
-	})
-
-	return err
+	return nil
 }
 
 // ClearOptInsForImport prepares for importing a user's general preferences. If the imported preferences turn a setting
@@ -173,44 +194,77 @@ func (s *Store) ClearOptInsForImport(ctx context.Context, userID string, importe
 	return err
 }
 
+// workspaceUpdate is a change of a user's document for one workspace.
+type workspaceUpdate struct {
+	userID, workspace string
+	why               purpose
+	change            func(*Document, generalReader) error
+}
+
+// generalReader returns the record of the user's general preferences, which a batch has already read.
+type generalReader func() (record string, _ error)
+
 func (s *Store) updateWorkspace(ctx context.Context, userID, workspace string, why purpose, change func(*Document) error) (Document, error) {
+	return s.apply(ctx, workspaceUpdate{userID, workspace, why, func(d *Document, _ generalReader) error { return change(d) }})
+}
+
+// apply stores an update, and repeats it if another write comes in between.
+func (s *Store) apply(ctx context.Context, u workspaceUpdate) (Document, error) {
 	var d Document
-	read := func(ctx context.Context) (string, error) { return s.readWorkspace(ctx, userID, workspace) }
+	read := func(ctx context.Context) (string, error) { return s.readWorkspace(ctx, u.userID, u.workspace) }
 
-	err := s.compete(ctx, read, func(ctx context.Context, record string) (current string, done bool, _ error) {
-		before := workspaceDocumentOf(record)
-		d = before.clone()
-		if err := change(&d); err != nil {
-			return "", false, err
-		}
-		if why != restoring {
-			d.keepUnsubscribe(&before)
-		}
-		if err := s.updateExemptionsInWorkspace(ctx, userID, workspace, &before, &d, why); err != nil {
-			return "", false, err
-		}
+	err := s.compete(ctx, read, func(ctx context.Context, record string) (current string, done bool, err error) {
+		var call redisx.Call
 
-		d.updateUserEntries(&before, why)
-
-		origins, err := s.unsubscribeRecordEdits(ctx, userID, workspace, &before, &d)
+		d, call, err = s.prepare(ctx, u, record, func() (string, error) { return s.read(ctx, u.userID) })
 		if err != nil {
 			return "", false, err
 		}
 
-		limit := 0
-		if why == choosing {
-			limit = MaxWorkspaces
-		}
-		w := write{userID: userID, old: record, record: d.workspaceRecord(), frame: d.workspaceFrame(workspace), evenIfFull: why != choosing || d.optsOut(&before)}
-		w.origins = origins
-
-		return s.swapWorkspace(ctx, w, workspace, limit)
+		return s.swapWorkspace(ctx, call)
 	})
 	if err != nil {
 		return Document{}, err
 	}
 
 	return d, nil
+}
+
+// prepare returns the document that an update makes of a stored record, and the call of writeworkspace.lua that
+// stores it.
+func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, readGeneral generalReader) (Document, redisx.Call, error) {
+	before := WorkspaceDocumentOf(record)
+	d := before.clone()
+	if err := u.change(&d, readGeneral); err != nil {
+		return Document{}, redisx.Call{}, err
+	}
+
+	if u.why != restoring {
+		d.keepUnsubscribe(&before)
+	}
+	if err := s.updateExemptionsInWorkspace(readGeneral, u.workspace, &before, &d, u.why); err != nil {
+		return Document{}, redisx.Call{}, err
+	}
+
+	d.updateUserEntries(&before, u.why)
+
+	origins, err := s.unsubscribeRecordEdits(ctx, u.userID, u.workspace, &before, &d)
+	if err != nil {
+		return Document{}, redisx.Call{}, err
+	}
+
+	limit := 0
+	if u.why == choosing {
+		limit = MaxWorkspaces
+	}
+
+	evenIfFull := u.why != choosing || d.optsOut(&before)
+	channel, message := s.told(u.userID, d.workspaceFrame(u.workspace))
+
+	return d, redisx.Call{
+		Keys: s.keysOf(write{userID: u.userID, origins: origins}, s.workspacesKey(u.userID)),
+		Args: append([]any{d.workspaceRecord(), channel, message, record, evenIfFull, u.workspace, limit}, origins...),
+	}, nil
 }
 
 // workspaceFrame returns the frame that tells the user's open browser pages about changed preferences for a workspace.
@@ -222,20 +276,16 @@ func (d *Document) workspaceFrame(workspace string) string {
 	return fmt.Sprintf(`{"type":"workspace","workspace":%s,"preferences":%s}`, name, d.json())
 }
 
-func (s *Store) swapWorkspace(ctx context.Context, w write, workspace string, limit int) (current string, done bool, _ error) {
+func (s *Store) swapWorkspace(ctx context.Context, call redisx.Call) (current string, done bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	keys := s.keysOf(w, s.workspacesKey(w.userID))
-	channel, message := s.told(w.userID, w.frame)
-	args := append([]any{w.record, channel, message, w.old, w.evenIfFull, workspace, limit}, w.origins...)
-
-	reply, err := writeWorkspaceScript.Run(ctx, s.rdb, keys, args...).Result()
+	reply, err := writeWorkspaceScript.Run(ctx, s.rdb, call.Keys, call.Args...).Result()
 	if err != nil {
 		return "", false, redisx.Unavailable("store preferences", err)
 	}
 	if reply == int64(0) {
-		problem := fmt.Sprintf(`is one too many: a user can have preferences for %d workspaces; replace some with {"emailSchedule":null} first`, limit)
+		problem := fmt.Sprintf(`is one too many: a user can have preferences for %d workspaces; replace some with {"emailSchedule":null} first`, MaxWorkspaces)
 		return "", false, &notify.FieldError{Field: "workspace", Problem: problem}
 	}
 

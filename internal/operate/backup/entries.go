@@ -80,7 +80,7 @@ func (e entries) export(ctx context.Context, userIDs []string, write writer) err
 		return err
 	}
 
-	return e.readEach(ctx, keys, func(n int, words []string) error {
+	return e.readEach(ctx, keys, maxReadEntries, func(n int, words []string) error {
 		for i := 0; i < len(words); i += 2 {
 			var record any = entry{Type: e.family.Suffix(), UserID: userIDs[n], Field: words[i], Value: words[i+1], ExpiresAt: ends[keys[n]]}
 			if !utf8.ValidString(words[i]) || !utf8.ValidString(words[i+1]) { // JSON would corrupt it
@@ -130,11 +130,12 @@ func (e entries) readEnds(ctx context.Context, keys []string) (ends map[string]i
 	return ends, now, nil
 }
 
-// maxReadEntries is the most entries that one round trip reads, unless a single key has more.
+// maxReadEntries is the limit of readEach for small entries.
 const maxReadEntries = 10_000
 
-// readEach calls f with the index and the entries of each key, as alternating fields and values.
-func (e entries) readEach(ctx context.Context, keys []string, f func(i int, words []string) error) error {
+// readEach calls f with the index and the entries of each key, as alternating fields and values. A round trip reads up
+// to limit entries, unless a single key has more.
+func (e entries) readEach(ctx context.Context, keys []string, limit int, f func(i int, words []string) error) error {
 	sizes, err := e.count(ctx, keys)
 	if err != nil {
 		return err
@@ -142,7 +143,7 @@ func (e entries) readEach(ctx context.Context, keys []string, f func(i int, word
 
 	for from := 0; from < len(keys); {
 		to, total := from+1, sizes[from]
-		for to < len(keys) && total+sizes[to] <= maxReadEntries {
+		for to < len(keys) && total+sizes[to] <= limit {
 			total += sizes[to]
 			to++
 		}

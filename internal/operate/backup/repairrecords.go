@@ -207,7 +207,7 @@ func (e *exporter) exportForRepair(ctx context.Context, keys []string) error {
 	}
 
 	for family, keys := range byFamily {
-		err := entries{e.Backup, family}.readEach(ctx, keys, func(i int, words []string) error {
+		err := entries{e.Backup, family}.readEach(ctx, keys, maxReadEntries, func(i int, words []string) error {
 			e.writeCopy(keys[i], words, ends[keys[i]])
 			return nil
 		})

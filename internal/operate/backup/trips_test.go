@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/recipients"
 	"herald/internal/testing/redistest"
 )
 
@@ -118,6 +119,72 @@ func TestExportReadsLargeKeysOneAtATime(t *testing.T) {
 		reads := slices.DeleteFunc(trip, func(cmd redis.Cmder) bool { return cmd.Name() != "zrange" && cmd.Name() != "hgetall" })
 		if len(reads) > 1 {
 			t.Errorf("one round trip reads %d large keys", len(reads))
+		}
+	}
+}
+
+func workspacePreferencesLine(user, workspace int, preferences string) string {
+	return fmt.Sprintf(`{"type":"workspacePreferences","userId":"u%d","workspace":"w%d","preferences":%s}`, user, workspace, preferences)
+}
+
+func TestWorkspacePreferencesAreImportedAndExportedInBatches(t *testing.T) {
+	t.Parallel()
+	const records = 1000
+
+	line := func(i int) string { return workspacePreferencesLine(i/2, i, fmt.Sprintf(`{"muted":["kind%d"]}`, i)) }
+	b, log := importLines(t, records, line)
+
+	if len(log.trips) > records/20 {
+		t.Errorf("the import of %d records took %d round trips", records, len(log.trips))
+	}
+
+	log.trips = nil
+	file := exported(t, b)
+
+	if len(log.trips) > records/20 {
+		t.Errorf("the export of %d records took %d round trips", records, len(log.trips))
+	}
+
+	for i := range records {
+		if !strings.Contains(file, line(i)) {
+			t.Fatalf("the export lacks %s", line(i))
+		}
+	}
+}
+
+func TestRepeatedWorkspacePreferencesAreImportedInOrder(t *testing.T) {
+	t.Parallel()
+
+	documents := []string{`{"channels":{"a":{"email":false}},"unsubscribed":["a"]}`, `{"muted":["b"]}`, `{"muted":["c"],"channels":{"a":{"email":true}}}`}
+	b, _ := importLines(t, len(documents), func(i int) string { return workspacePreferencesLine(0, 0, documents[i]) })
+
+	want := workspacePreferencesLine(0, 0, `{"muted":["c"],"channels":{"a":{"email":false}},"unsubscribed":["a"]}`)
+	if file := exported(t, b); !strings.Contains(file, want) {
+		t.Errorf("the export lacks %s:\n%s", want, file)
+	}
+}
+
+func TestImportStopsAtWorkspacePreferencesThatCannotBeStored(t *testing.T) {
+	t.Parallel()
+	const muted = `{"muted":["a"]}`
+
+	// The check before an import does not count unsubscribes, so the last of these records exceeds the limit.
+	overLimit := []string{workspacePreferencesLine(1, recipients.MaxWorkspaces, `{"channels":{"a":{"email":false}},"unsubscribed":["a"]}`)}
+	for i := range recipients.MaxWorkspaces {
+		overLimit = append(overLimit, workspacePreferencesLine(1, i, muted))
+	}
+	lines := slices.Concat([]string{workspacePreferencesLine(0, 0, muted)}, overLimit, []string{workspacePreferencesLine(2, 0, muted)})
+
+	b := open(redistest.StartCluster(t, 3, false).Client(), "")
+	_, err := b.Import(t.Context(), strings.NewReader(header+strings.Join(lines, "\n")+"\n"+end))
+	if err == nil || !strings.Contains(err.Error(), `user "u1", workspace "w999": workspace is one too many`) {
+		t.Fatalf("got %v", err)
+	}
+
+	file := exported(t, b)
+	for i, line := range lines {
+		if stored := strings.Contains(file, line); stored != (i < len(lines)-2) {
+			t.Errorf("stored is %t for %s", stored, line)
 		}
 	}
 }

@@ -123,10 +123,17 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 		owner: userOf(b.o.Keys, recipients.WorkspacesFamily), family: recipients.WorkspacesFamily,
 		key: func(r any) string { return recipients.WorkspacesFamily.Of(b.o.Keys, r.(record).UserID) },
 		export: func(ctx context.Context, userIDs []string, write writer) error {
-			for _, userID := range userIDs {
-				documents, err := store.GetWorkspaces(ctx, userID)
-				if err != nil {
-					return err
+			keys := make([]string, len(userIDs))
+			for i, userID := range userIDs {
+				keys[i] = recipients.WorkspacesFamily.Of(b.o.Keys, userID)
+			}
+
+			// A document can be large, so a round trip reads no more of them than one user can have.
+			return entries{b, recipients.WorkspacesFamily}.readEach(ctx, keys, recipients.MaxWorkspaces, func(i int, words []string) error {
+				userID := userIDs[i]
+				documents := map[string]recipients.Document{}
+				for pair := range slices.Chunk(words, 2) {
+					documents[pair[0]] = recipients.WorkspaceDocumentOf(pair[1])
 				}
 
 				// A user can have preferences in only a limited number of workspaces. An import enforces that limit,
@@ -151,9 +158,9 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 						return err
 					}
 				}
-			}
 
-			return nil
+				return nil
+			})
 		},
 		parse: func(l *line) any {
 			return record{name, l.id("userId"), l.id("workspace"), recipients.ExportedDocument{Document: take(l, "preferences", recipients.ParseWorkspaceDocument)}}
@@ -180,15 +187,14 @@ func (b *Backup) workspacePreferences(store *recipients.Store) kind {
 			return err
 		},
 		store: func(ctx context.Context, records []any) error {
-			for _, parsed := range records {
+			list := make([]recipients.WorkspaceImport, len(records))
+			for i, parsed := range records {
 				r := parsed.(record)
-				if err := store.ImportWorkspace(ctx, r.UserID, r.Workspace, r.Preferences.Document); err != nil {
-					return fmt.Errorf("user %q, workspace %q: %w", r.UserID, r.Workspace, err)
-				}
+				list[i] = recipients.WorkspaceImport{UserID: r.UserID, Workspace: r.Workspace, Document: r.Preferences.Document}
 				b.imported[userWorkspace{r.UserID, r.Workspace}] = true
 			}
 
-			return nil
+			return store.ImportWorkspaces(ctx, list)
 		},
 	}
 }
