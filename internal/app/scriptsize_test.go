@@ -114,6 +114,11 @@ func TestIntegrationNoRequestAtItsLimitRunsALongScript(t *testing.T) {
 		{"marking a workspace read", "POST /users/ana/inbox/read", `{"upTo":9000000000000,"workspace":"acme"}`},
 		{"a recall of a resource", "DELETE /notifications?about=issue:1&workspace=acme", ""},
 		{"scheduled", "POST /notify", to("u", `,"delay":"1h"`)},
+		{"scheduled with a key", "POST /notify", to("u", `,"delay":"1h","scheduleKey":"k",`+labels)},
+		{"a move", "POST /notify", to("u", `,"delay":"2h","scheduleKey":"k",`+labels)},
+		{"keys for one user", "POST /notify/batch", batch(`"userId":"fay","delay":"1h","scheduleKey":"k#"`)},
+		{"moves for one user", "POST /notify/batch", batch(`"userId":"fay","delay":"2h","scheduleKey":"k#"`)},
+		{"one key many times", "POST /notify/batch", batch(`"userId":"gus","delay":"1h","scheduleKey":"k"`)},
 		{"scheduled for one user", "POST /notify/batch", batch(`"userId":"cy","delay":"1h"`)},
 		{"members", "POST /topics/t/members", `{"add":` + numbered(10000, `"u#"`) + `}`},
 		{"removing members", "POST /topics/t/members", `{"remove":` + numbered(9800, `"u#"`) + `}`},
@@ -176,6 +181,37 @@ func TestLargeRequestThatStopsPartwayIsUnconfirmed(t *testing.T) {
 	for _, user := range []string{"u0", "u299"} {
 		if stored := rdb.XLen(t.Context(), "user:{"+user+"}:log").Val(); stored != 1 {
 			t.Errorf("%s has %d notifications", user, stored)
+		}
+	}
+}
+
+func TestIntegrationLargeMoveThatStopsPartwayIsUnconfirmed(t *testing.T) {
+	t.Parallel()
+
+	server := redistest.StartAlone(t)
+	rdb := server.Client()
+	g := apptest.Start(t, "REDIS_URL="+server.URL())
+
+	schedule := func(users, delay string) gatewaytest.Answer {
+		body := `{"message":"` + delay + `","scheduleKey":"k","delay":"` + delay + `","userIds":` + users + `}`
+		return g.Backend("POST", "/notify", body, "Idempotency-Key: "+delay)
+	}
+	expectAnswer(t, schedule(`["u299"]`, "1h"), 200, `"u299"`)
+
+	users := numbered(300, `"u#"`)
+
+	// Of the steps, only the one that replaces u299's reminder needs HDEL.
+	rdb.Do(t.Context(), "ACL", "SETUSER", "default", "-hdel")
+	expectAnswer(t, schedule(users, "2h"), 503, `"error":"unconfirmed"`)
+	expectAnswer(t, g.Backend("GET", "/users/u299/scheduled", ""), 200, `"message":"1h"`)
+	rdb.Do(t.Context(), "ACL", "SETUSER", "default", "+hdel")
+
+	// Without HDEL the first attempt could not release its idempotency key, so the retry waits for its lease.
+	await.True(t, "the retry succeeds", func() bool { return schedule(users, "2h").Status == 200 })
+	for _, user := range []string{"u0", "u299"} {
+		expectAnswer(t, g.Backend("GET", "/users/"+user+"/scheduled", ""), 200, `"message":"2h"`)
+		if stored := rdb.HLen(t.Context(), "user:{"+user+"}:scheduled").Val(); stored != 1 {
+			t.Errorf("%s has %d reminders", user, stored)
 		}
 	}
 }

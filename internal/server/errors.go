@@ -145,7 +145,7 @@ func redisFailure(err error) *problem {
 	_, incomplete := errors.AsType[*broker.IncompleteError](err)
 
 	switch {
-	case incomplete:
+	case incomplete, errors.Is(err, schedule.ErrIncomplete):
 		return errIncomplete
 	case errors.Is(err, redisx.ErrUnconfirmed):
 		return errUnconfirmed

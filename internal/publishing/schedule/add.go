@@ -54,11 +54,22 @@ type Placed struct {
 // maxAtOnce is the most items for add.lua, which takes up to 20 commands for each.
 const maxAtOnce = 128
 
+// perRun returns how many of the entries a run of store.lua or settle.lua should get. An entry takes two commands, or
+// up to nine with a scheduleKey.
+func perRun(list []Placed) int {
+	if anyKeyed(list) {
+		return maxAtOnce
+	}
+
+	return len(list)
+}
+
 // Add schedules all items or none, and returns their ids and times in the same order. Its
 // errors are *FullError, ErrFenced and redisx.ErrUnavailable.
 //
 // On a Redis Cluster, if a node or a part of the cluster fails during a call without a Fence,
-// the items of some users may be scheduled and those of others not.
+// the items of some users may be scheduled and those of others not. So may a part of more than
+// maxAtOnce items on a single server, if any has a scheduleKey. The error is then also ErrIncomplete.
 func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, error) {
 	// add.lua cannot wait for a commit or for replicas before the entries count. And if its reply is lost, only a
 	// record can tell what it has done.
@@ -248,7 +259,7 @@ func (s *Scheduler) addAtOnce(ctx context.Context, a *adding, f Fence, deadline 
 	}
 
 	s.counts.added.Add(uint64(len(a.items)))
-	s.removeReplaced(ctx, v.parts[3:])
+	s.removeReplaced(ctx, v.parts[3:], nil)
 
 	return a.placed(strings.Fields(v.parts[2])), nil
 }
@@ -259,7 +270,7 @@ func (s *Scheduler) place(ctx context.Context, a *adding, deadline int64) ([]str
 	if a.head != "" {
 		pending = strconv.FormatInt(pendingFor.Milliseconds(), 10)
 	}
-	groups := s.together(a.dues)
+	groups := s.together(a.dues, len(a.dues))
 	calls := make([]redisx.Call, len(groups))
 	for i, group := range groups {
 		keys, list := s.toPlace(a, group)
@@ -305,7 +316,7 @@ func (s *Scheduler) toPlace(a *adding, indexes []int) (keys []string, list []byt
 
 // store stores the entries, which schedules ordinary ones.
 func (s *Scheduler) store(ctx context.Context, a *adding, ids []string, deadline int64) (failed error) {
-	groups := s.together(a.hashes)
+	groups := s.together(a.hashes, perRun(a.placed(ids))) // the limit needs all of a user's entries in one run
 	calls := make([]redisx.Call, len(groups))
 	for i, group := range groups {
 		var keys []string

@@ -3,6 +3,7 @@ package schedule
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 // pendingFor is how long entries of AddPending wait for their commit key. It is far
 // longer than a publish may take, and a repeated AddPending begins it again.
 const pendingFor = 10 * time.Second
+
+// ErrIncomplete means that a large request has stopped after some of its entries were confirmed.
+var ErrIncomplete = fmt.Errorf("stopped partway: %w", redisx.ErrUnconfirmed)
 
 // AddPending is Add for entries that must be delivered only if another write to Redis
 // happens. That write creates the key commit in the same step. Until Confirm the entries
@@ -53,7 +57,15 @@ func (s *Scheduler) settle(ctx context.Context, list []Placed, keep bool) (remov
 		hashes[i] = s.userKey(users[i])
 	}
 
-	groups := s.together(hashes)
+	// The newest entry goes first, and replaces the request's others with its scheduleKey. In the opposite order, each
+	// of them would read all later ones.
+	var groups [][]int
+	size := perRun(list)
+	for _, group := range s.together(hashes, size) {
+		slices.Reverse(group)
+		groups = slices.AppendSeq(groups, slices.Chunk(group, size))
+	}
+
 	calls := make([]redisx.Call, len(groups))
 	for i, group := range groups {
 		var keys []string
@@ -68,13 +80,18 @@ func (s *Scheduler) settle(ctx context.Context, list []Placed, keep bool) (remov
 	}
 
 	var gone []string
-	for _, v := range s.eval(ctx, settleScript, calls, keep && anyKeyed(list)) {
+	verdicts := s.eval(ctx, settleScript, calls, keep && anyKeyed(list))
+	for _, v := range verdicts {
 		failed = cmp.Or(failed, v.err)
 		gone = append(gone, v.parts[min(2, len(v.parts)):]...)
 	}
 
+	if failed != nil && !s.clustered && slices.ContainsFunc(verdicts, verdict.wrote) {
+		failed = fmt.Errorf("%w: %w", ErrIncomplete, failed)
+	}
+
 	if keep {
-		s.removeReplaced(ctx, gone)
+		s.removeReplaced(ctx, gone, list)
 		if failed == nil {
 			s.reschedule(ctx, list, func(p Placed) int64 { return p.At.UnixMilli() })
 		}

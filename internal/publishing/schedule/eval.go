@@ -14,20 +14,26 @@ type verdict struct {
 	err   error    // redisx.ErrUnavailable
 }
 
-// together returns the indexes of keys that one script may have: all on a single server, those
-// of one slot on a Redis Cluster.
-func (s *Scheduler) together(keys []string) (groups [][]int) {
-	slots := map[int]int{} // slot → its group
+// together groups the indexes of keys for the runs of a script. On a Redis Cluster a group has one slot. Equal keys
+// stay together, but a group takes no new key once it has limit indexes.
+func (s *Scheduler) together(keys []string, limit int) (groups [][]int) {
+	slots := map[int]int{} // slot → its newest group
+	groupOf := map[string]int{}
 	for i, key := range keys {
 		slot := 0
 		if s.clustered {
 			slot = redisx.Slot(key)
 		}
-		g, ok := slots[slot]
+		g, ok := groupOf[key]
+		if !ok {
+			g, ok = slots[slot]
+			ok = ok && len(groups[g]) < limit
+		}
 		if !ok {
 			g = len(groups)
 			slots[slot], groups = g, append(groups, nil)
 		}
+		groupOf[key] = g
 		groups[g] = append(groups[g], i)
 	}
 	return groups

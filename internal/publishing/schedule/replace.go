@@ -51,8 +51,9 @@ func anyKeyed(list []Placed) bool {
 }
 
 // removeReplaced reports the entries that a script has replaced, and removes their IDs from the due zsets, where an
-// erasure of the user would not find them. values are those of replaceOthers in replace.lua.
-func (s *Scheduler) removeReplaced(ctx context.Context, values []string) {
+// erasure of the user would not find them. values are those of replaceOthers in replace.lua, and confirmed are the
+// entries of the request that has succeeded.
+func (s *Scheduler) removeReplaced(ctx context.Context, values []string, confirmed []Placed) {
 	var ids []string
 	var replaced []Placed
 
@@ -62,7 +63,8 @@ func (s *Scheduler) removeReplaced(ctx context.Context, values []string) {
 
 		// A pending entry may be left over from a failed attempt at the same request, which is no move.
 		old, err := unpack(triple[0], triple[1])
-		if err == nil && !old.Pending && s.o.Replaced != nil {
+		counted := !old.Pending || slices.ContainsFunc(confirmed, func(p Placed) bool { return p.ID == triple[0] })
+		if err == nil && counted && s.o.Replaced != nil {
 			s.o.Replaced(old, triple[2])
 		}
 	}

@@ -52,16 +52,22 @@ end
 -- `replaced`: its ID, its text, and `id`. It keeps an entry that was accepted after the entry `id` and whose request has
 -- not finished yet (`pending` in entry.go). If that request succeeds, the later entry will replace the entry `id`.
 local function replaceOthers(hash, key, id, replaced)
-  for _, other in ipairs(idsWithKey(hash, key)) do
+  local gone = {}
+  for _, other in ipairs(redis.call('ZRANGEBYSCORE', key.index, key.score, key.score)) do
     local isLater = string.sub(other, 15, 33) > string.sub(id, 15, 33)
     local entry = other ~= id and redis.call('HGET', hash, other)
 
     if entry and not (isLater and string.sub(entry, 1, 1) == '?') then
-      redis.call('HDEL', hash, other)
-      redis.call('ZREM', key.index, other)
+      gone[#gone + 1] = other
       replaced[#replaced + 1] = other
       replaced[#replaced + 1] = entry
       replaced[#replaced + 1] = id
     end
+  end
+
+  for first = 1, #gone, 1000 do -- unpack fails for a long list
+    local last = math.min(first + 999, #gone)
+    redis.call('HDEL', hash, unpack(gone, first, last))
+    redis.call('ZREM', key.index, unpack(gone, first, last))
   end
 end

@@ -137,6 +137,36 @@ func TestAMoveWorksAtTheLimitAndARejectedOneChangesNothing(t *testing.T) {
 	})
 }
 
+func TestALargeRequestFillsTheLimitAndKeepsTheLastItemOfAKey(t *testing.T) {
+	const size = 2*maxAtOnce + 1
+
+	onAllPaths(t, size+1, func(m mover) {
+		var items []Item
+		for i := range size {
+			items = append(items, reminder("ana", strconv.Itoa(i), "1"), reminder("bo", "k", strconv.Itoa(i)))
+		}
+
+		moves := 0
+		m.o.Replaced = func(Entry, string) { moves++ }
+		m.move(items...)
+		m.expect("bo", strconv.Itoa(size-1))
+		if moves != size-1 {
+			m.t.Errorf("%d moves were reported, want %d", moves, size-1)
+		}
+
+		items = append(items, reminder("ana", "fits", "2"))
+		m.move(items...)
+
+		err := m.try(append(items, reminder("ana", "does not fit", "3"))...)
+		if _, full := errors.AsType[*FullError](err); !full {
+			m.t.Errorf("got %v, want that ana is full", err)
+		}
+		if stored := m.rdb.HLen(m.t.Context(), m.userKey("ana")).Val(); stored != size+1 {
+			m.t.Errorf("ana has %d entries, want %d", stored, size+1)
+		}
+	})
+}
+
 func TestOfOverlappingMovesExactlyOneStays(t *testing.T) {
 	onAllPaths(t, 1, func(m mover) {
 		for range 5 {

@@ -24,12 +24,30 @@ local full = firstWithoutRoom(hashes, ARGV[2], keyed)
 if full then
   return {'full', ts, full}
 end
-local i, from = 1, 1
+
+-- Write each user's entries together, because one user may have all of a request's.
+local users, i, from = {}, 1, 1
 for id, size in string.gmatch(ARGV[3], '([^,]*),(%d+);') do
-  call('HSET', hashes[i], id, ARGV[5] .. string.sub(ARGV[4], from, from + size - 1))
+  local user = users[hashes[i]] or {fields = {}, members = {}, lastDue = ''}
+  users[hashes[i]] = user
+  table.insert(user.fields, id)
+  table.insert(user.fields, ARGV[5] .. string.sub(ARGV[4], from, from + size - 1))
   if keyed[i] then
-    addToIndex(hashes[i], keyed[i], id, now)
+    table.insert(user.members, keyed[i].score)
+    table.insert(user.members, id)
+    if id > user.lastDue then
+      user.lastDue, user.key = id, keyed[i]
+    end
   end
   i, from = i + 1, from + size
+end
+for hash, user in pairs(users) do
+  call('HSET', hash, unpack(user.fields))
+  if user.key then
+    addToIndex(hash, user.key, user.lastDue, now) -- that entry decides the index's lifetime
+  end
+  if #user.members > 2 then
+    call('ZADD', user.key.index, unpack(user.members))
+  end
 end
 return {'stored', ts, ''}
