@@ -2,6 +2,7 @@ package redisx
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -101,6 +102,10 @@ func (a *assembly) directive(s *source, words []string) {
 		}
 		words = words[:at]
 	}
+	if verb == "defer" {
+		a.includeDeferred(s, words)
+		return
+	}
 	for _, word := range words {
 		switch verb {
 		case "include":
@@ -123,6 +128,31 @@ func (a *assembly) directive(s *source, words []string) {
 			s.fail("unknown directive %q", verb)
 		}
 	}
+}
+
+// deferredStart and deferredEnd enclose a deferred file. They define a stand-in, which runs the file and then replaces
+// itself with the file's function of the same name.
+const (
+	deferredStart = "local function %s(...)\nlocal loaded\ndo\n"
+	deferredEnd   = "loaded = %[1]s\nend\n%[1]s = loaded\nreturn loaded(...)\nend\n"
+)
+
+// includeDeferred appends a file that runs only when one of its functions is first called. words are that function's
+// name and the file's.
+func (a *assembly) includeDeferred(s *source, words []string) {
+	if len(words) != 2 {
+		s.fail("the directive defer takes a function and a file")
+	}
+	name, file := words[0], words[1]
+
+	// Later code cannot see what the file includes.
+	visible := maps.Clone(a.included)
+
+	fmt.Fprintf(&a.text, deferredStart, name)
+	a.include(s.lua, file)
+	fmt.Fprintf(&a.text, deferredEnd, name)
+
+	a.included = visible
 }
 
 func (a *assembly) setting(s *source, name string) any {

@@ -43,6 +43,13 @@ import (
 // directive that ends with "if NAME" applies only if that setting is true. Likewise a statement "if NAME then"
 // or "if NAME and … then", without else, is left out if the setting is false.
 //
+// If few runs call a function, a script can create it and its helpers at the first call instead:
+//
+//	--#defer renew upkeep.lua   includes the file, of which only the function renew is visible afterwards
+//
+// Files that it includes in turn are deferred with it, unless the script has them already. So include a file with
+// shared variables, such as the clock, before.
+//
 // One directive may stand anywhere:
 //
 //	--#insert ADMIT             Lua that another package supplies, as the setting of that name

@@ -42,6 +42,26 @@ return trace`, "a.lua", "--#include lib/a.lua\ntrace = trace .. 'app/a '")
 	}
 }
 
+func TestADeferredFileRunsOnceAtItsFirstCall(t *testing.T) {
+	l := luaOf("deferring", nil, "main.lua", `
+--#include trace.lua
+--#defer swap swap.lua
+--#defer unused unused.lua
+--#include helper.lua
+note('start')
+note(table.concat({ swap('a', 'b') }))
+note(table.concat({ swap('c', helper()) }))
+return trace`,
+		"trace.lua", "local trace = ''\nlocal function note(word) trace = trace .. word .. ' ' end",
+		"helper.lua", "local function helper() return 'd' end",
+		"swap.lua", "--#include trace.lua helper.lua\nnote('loaded')\nlocal function swap(x, y) return y, x, helper() end",
+		"unused.lua", "note('unused')\nlocal function unused() end")
+
+	if got, want := runScript(t, l.Script("test", "main.lua")), "start loaded bad dcd "; got != want {
+		t.Errorf("ran %q, want %q", got, want)
+	}
+}
+
 func TestSettingsAreValuesNotText(t *testing.T) {
 	l := luaOf("settings", Settings{"TEXT": "", "N": 1, "ON": false, "CODE": "local function f() return 'default' end"}, "main.lua", `
 --#settings TEXT N ON
@@ -76,7 +96,7 @@ return { TEXT, 1 -N + 2 * N, tostring(ON), 'N --#settings X', f() }`)
 
 func TestMistakesInDirectivesPanic(t *testing.T) {
 	for text, want := range map[string]string{
-		"--#include none.lua": "none.lua", "--#settings NONE": "NONE", "--#insert NONE": "NONE",
+		"--#include none.lua": "none.lua", "--#defer a.lua": "a function and a file", "--#settings NONE": "NONE", "--#insert NONE": "NONE",
 		"--#settings RATIO": "float64", "--#require a.lua": "require", "--#keys a if NONE": "NONE", "--#settings limit": "capital",
 		"do\n  --#include a.lua\nend": "before the code", "--#fields a:list": "a:list", "--#fields a a:bool": "another type",
 		"--#settings OFF\nif OFF then\nelse\nend": "else", "--#settings OFF\nif OFF then\n  end": "no line",
