@@ -11,5 +11,15 @@ local function admit(key, n, clock)
   local admitted = math.min(n, free)
   local delay = admitted < n and wait(key, WINDOW, w, w.held + admitted + 1 - LIMIT) or 0
   count(key, WINDOW, w, admitted, 256)
+
+  -- Redis keeps up to 128 entries in a list, which each ZADD reads twice. That soon costs more than all other steps
+  -- here. A long member makes Redis switch to a skip list, which it then keeps. There is one such window for each
+  -- backend, so the memory does not matter.
+  local before = w.sum or 0
+  if before < 16 and before + admitted >= 16 then
+    local long = string.rep(' ', 65)
+    redis.call('ZADD', key, '0', long)
+    redis.call('ZREM', key, long)
+  end
   return free, delay, w.oldest and w.oldest + WINDOW - w.now or WINDOW
 end
