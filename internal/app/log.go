@@ -41,10 +41,10 @@ func (*logSettings) Checks(c *Config) []config.Check {
 func (*logSettings) Module(g *Gateway) (module.Module, error) {
 	cfg := g.cfg
 	g.broker = broker.New(g.commands, broker.Options{
-		Admit:     g.limits.publishes.Lua(),
-		Keys:      g.keys,
-		States:    g.shared,
-		LazyIndex: g.alone(), StoredFallback: g.flows.Count,
+		Admit:        g.limits.publishes.Lua(),
+		Keys:         g.keys,
+		States:       g.shared,
+		SyncedWrites: g.alone(), StoredFallback: g.flows.Count,
 		LogLength: g.retention().Length, LogRetention: g.retention().Duration, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
 		WaitReplicas: cfg.ReplicaCount(), WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),
 		ReadEvents: g.scriptEvents(webhook.Read), ExpiryEvents: g.scriptEvents(webhook.Expired), Turn: g.members.Turn,

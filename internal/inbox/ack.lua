@@ -10,50 +10,26 @@
 --
 -- Most acks use no key but acks. A single server needs no declaration of the others, which would cost every ack.
 
---#include batch.lua clock.lua steps.lua ranges.lua redisx/lifetime.lua
---#settings LIFETIME KEEP_ACKS ACK_SLACK
+--#include batch.lua clock.lua
+--#settings ACK_SLACK STEP_BYTES
 --#keys acks
 --#keys state log if CLUSTERED
 --#fields device upTo after? hidden:bool? unchecked:bool?
-
-local function newestID(op)
-  local prefix = string.sub(op.acks, 1, -#'acks' - 1)
-  local last = redis.call('HGET', op.state or prefix .. 'state', 'last')
-  if not last then
-    local newest = redis.call('XREVRANGE', op.log or prefix .. 'log', '+', '-', 'COUNT', '1')[1]
-    last = newest and string.match(newest[1], '%d+') or '0'
-  end
-  return last
-end
+--#defer recordAck recordack.lua
 
 return runEach(function(op)
-  local reply, upTo, after = op.upTo, op.upTo + 0, (op.after or 0) + 0
-  local steps, position, delay = redis.call('HGET', op.acks, op.device) or '', 0, nil
-  if steps ~= '' then
-    position, delay = string.match(steps, '^(%d+) %d+ (%-?%d+);')
-    position = position + 0
-  end
-  -- Steps show that the user has not been erased since the notification was delivered.
-  if op.unchecked or steps == '' or position > upTo then
-    local newest = newestID(op)
-    local last = newest + 0
-    if upTo > last then
-      upTo, reply = last, newest
-    end
-    if position > last then -- see acks.addPosition in ack.go
-      position, steps = math.min(last, position + delay), ''
+  local steps = redis.call('HGET', op.acks, op.device) or ''
+
+  -- The usual ack continues where the device's last one ended. If that one has renewed the key, it only adds a step.
+  local position, delay = string.match(steps, '^(%d+) %d+ (%-?%d+);')
+  if op.after and op.after == position and not op.hidden and not op.unchecked then
+    local from, upTo = position + 0, op.upTo + 0
+    if upTo > from and from + delay >= now - now % ACK_SLACK then
+      local text = string.format('%s %d %d;', op.upTo, upTo - from, now - upTo) .. steps
+      if redis.pcall('HSET', op.acks, op.device, string.sub(text, 1, STEP_BYTES)) == 0 then
+        return op.upTo
+      end
     end
   end
-  if upTo <= after or upTo <= position then
-    return reply
-  end
-  if op.hidden or after > position and after > now - LIFETIME then
-    addRange(op, after, upTo)
-  else
-    -- The key outlives the retention by at least ACK_SLACK, so the first step in such a period renews it for all.
-    local renewed = steps ~= '' and position + delay >= now - now % ACK_SLACK
-    local life = not renewed and longerLife(op.acks, KEEP_ACKS)
-    putDevice(op.acks, op.device, newestSteps(step(position, upTo, now) .. steps), life)
-  end
-  return reply
+  return recordAck(op, steps)
 end)

@@ -37,7 +37,7 @@ local function recordChange(box, time, id, kind, ...)
       redis.call('ZREMRANGEBYSCORE', box.changes, span(REMOVER, 0, oldest[2] - CHANGED * WIDTH))
     end
   end
-  redis.call('HSET', box.state, 'changed', digits(time))
+  storeChange(box)
 end
 
 -- Marks notifications that are no longer there. At the read position or before it, no mark is needed.

@@ -1,3 +1,4 @@
--- Redis's time: clock is the reply of TIME, and now is in Unix ms.
+-- Redis's time: micros is in Unix µs, and now is in Unix ms.
 local clock = redis.call('TIME')
-local now = clock[1] * 1000 + math.floor(clock[2] / 1000)
+local micros = clock[1] * 1000000 + clock[2]
+local now = (micros - micros % 1000) / 1000

@@ -17,48 +17,73 @@ type Counts struct {
 	About map[string]int `json:"about,omitzero"` // of the selected ones, by the things that CountThings was given; else nil
 }
 
-// CountThings counts the user's unread notifications, also by the names of some things. It reads no entry that the
-// index already has.
+// CountThings counts the user's unread notifications, also by the names of some resources. Without such names it
+// usually needs only the counters in the user's state (sources.lua), so its cost does not depend on the inbox's size.
+func (b *Boxes) CountThings(ctx context.Context, userID string, sel *notify.Selection, abouts []string) (Counts, error) {
+	var unread map[labels]int
+	var err error
+
+	if abouts == nil && (sel == nil || sel.About == "") {
+		unread, err = b.countSources(ctx, userID)
+	} else {
+		unread, _, err = b.recount(ctx, userID)
+	}
+	if err != nil {
+		return Counts{}, err
+	}
+
+	return sumUp(unread, sel, abouts), nil
+}
+
+// recount returns the numbers of unread notifications by their labels. It reads no entry that the index already has.
+// It also returns the inbox's state if the numbers are exact, and otherwise nil.
 //
 // The index may list removed entries, and a renumbered log has no marks for them. They can only make the
 // total too high, so the counts are exact if the total is that of the State.
-func (b *Boxes) CountThings(ctx context.Context, userID string, sel *notify.Selection, abouts []string) (Counts, error) {
+func (b *Boxes) recount(ctx context.Context, userID string) (map[labels]int, *State, error) {
 	fresh := false
 	for try := 1; ; try++ {
 		s := snapshot{b: b, userID: userID, counts: true}
 		if _, err := s.send(ctx, &trip{}); err != nil {
-			return Counts{}, err
+			return nil, nil, err
 		}
-		c, total, err := s.count(ctx, sel, abouts, fresh)
-		if err != nil || total == s.Unread || try == listTries {
-			return c, err
+		unread, total, err := s.count(ctx, fresh)
+		if err == nil && total == s.Unread {
+			return unread, &s.State, nil
+		}
+		if err != nil || try == listTries {
+			return unread, nil, err
 		}
 		// Too few usually means that an entry was removed after the snapshot, which is no fault of the index.
 		fresh = !fresh && (total > s.Unread || try == listTries-1)
 	}
 }
 
-// count also returns how many are unread in all, selected or not.
-func (s *snapshot) count(ctx context.Context, sel *notify.Selection, abouts []string, fresh bool) (c Counts, total int, _ error) {
-	c = Counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
-	if abouts != nil {
-		c.About = map[string]int{}
-	}
+// count also returns how many are unread in all.
+func (s *snapshot) count(ctx context.Context, fresh bool) (unread map[labels]int, total int, _ error) {
 	if s.Unread == 0 {
-		return c, 0, nil
+		return nil, 0, nil
 	}
 	x, marks, err := s.loadIndex(ctx, fresh)
 	if err != nil {
-		return Counts{}, 0, err
+		return nil, 0, err
 	}
-	unread := map[labels]int{}
+	unread = map[labels]int{}
 	for _, e := range x.entries {
 		if item, there := s.item(e, &marks); there && !item.Read && !item.Archived && e.id <= s.Last {
 			unread[e.labels]++
+			total++
 		}
 	}
+	return unread, total, nil
+}
+
+func sumUp(unread map[labels]int, sel *notify.Selection, abouts []string) Counts {
+	c := Counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
+	if abouts != nil {
+		c.About = map[string]int{}
+	}
 	for l, n := range unread {
-		total += n
 		c.Workspaces[l.Workspace] += n
 		if !sel.Matches(notify.Labels{Kind: l.Kind, Workspace: l.Workspace, About: l.About}) {
 			continue
@@ -72,5 +97,5 @@ func (s *snapshot) count(ctx context.Context, sel *notify.Selection, abouts []st
 	}
 	delete(c.Kinds, "")
 	delete(c.Workspaces, "")
-	return c, total, nil
+	return c
 }

@@ -44,6 +44,34 @@ func (b *Boxes) StoredBefore(ctx context.Context, userID string, before notify.I
 	return s.page(ctx, cursor{from: max(before-1, 0), backward: true}, limit, bytes)
 }
 
+// scanEmailOnly sets the field current of the email-only entries in log. The index does not say when they expire.
+func (b *Boxes) scanEmailOnly(ctx context.Context, userID string, log scannedLog) error {
+	current := map[notify.ID]bool{}
+
+	for some := range slices.Chunk(log.emailOnly, b.reads.fitting(userID, listBytes)) {
+		t := &trip{bytes: len(some) * b.reads.frameSize(userID)}
+		for _, e := range some {
+			t.addRange(ctx, "xrange", b.keys.Log(userID), int64(e.id), int64(e.id), "count", 1)
+		}
+
+		entries, err := b.read(ctx, userID, t)
+		if err != nil {
+			return err
+		}
+
+		for _, e := range entries {
+			ends := int64(idIn(expiresAt(e.frame)))
+			current[e.id] = ends == 0 || ends > log.now
+		}
+	}
+
+	for i, e := range log.emailOnly {
+		log.emailOnly[i].current = current[e.id]
+	}
+
+	return b.scanOutcomes(ctx, userID, log)
+}
+
 // scanOutcomes reads the delivery outcomes of the email-only entries in log, and sets current to false for each entry
 // whose email is no longer pending. An email that is waiting to be resent counts as pending.
 func (b *Boxes) scanOutcomes(ctx context.Context, userID string, log scannedLog) error {

@@ -1,7 +1,7 @@
 -- What tidy.lua does if notifications have expired.
 
 --#include changeset.lua
---#settings REPORT_EXPIRED EXPIRED
+--#settings REPORT_EXPIRED EXPIRED WIDTH
 
 -- Returns whether the backend must be told that a notification has expired.
 local function isReported(box, id)
@@ -22,11 +22,17 @@ local function markExpired(box)
   end
   markGone(box, ids)
   return function()
+    redis.pcall('ZREMRANGEBYSCORE', box.expiring, '-inf', digits(now))
+
+    local any = false
     for i, id in ipairs(expired) do
-      redis.pcall('ZREM', box.expiring, id)
       if reported[i] then
-        pcall(put, box, EXPIRED, ids[i], 'x' .. id)
+        redis.pcall('ZADD', box.changes, digits(EXPIRED * WIDTH + ids[i]), 'x' .. id)
+        any = true
       end
+    end
+    if any then
+      pcall(keepChanges, box)
     end
   end
 end

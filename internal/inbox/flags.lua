@@ -12,25 +12,18 @@
 --      mark any more, and its record tells clients that come back
 --
 -- The string begins with the number of records in each list, 3 bytes each. A record has 6 bytes for
--- id * 8 + sort, and 2 for how long after its publish the mark was changed (recordOf in inbox.lua).
+-- id * 8 + sort, and 2 for how long after its publish the mark was changed (markrecord.lua).
+--
+-- Zero bytes may follow the last list (insertmark.lua).
 --
 -- The string is read in blocks of 64 records, because Lua hashes each byte of a string that it gets.
 
 local NO_RECORDS = { text = '', size = 0 } -- the records of a list never change, so all empty ones can be this
 
--- Returns a number as three bytes.
-local function bytesOf(n)
-  if n == 0 then
-    return '\0\0\0'
-  end
-  local low, rest = n % 256, n % 65536
-  return string.char((n - rest) / 65536, (rest - low) / 256, low)
-end
-
 -- Returns the four lists. Each has its size, and either its text or the number of its first record. The
--- lists after the number used are empty.
-local function readLists(key)
-  local text = redis.call('GETRANGE', key, '0', '523') or '' -- Kvrocks returns nil for a missing key
+-- lists after the number used are empty. text is the string's first 524 bytes, if the caller has them.
+local function readLists(key, text)
+  text = text or redis.call('GETRANGE', key, '0', '523') or '' -- Kvrocks returns nil for a missing key
   local lists, start = { NO_RECORDS, NO_RECORDS, NO_RECORDS, NO_RECORDS, used = 0 }, 0
   for i = 1, 4 do
     if #text < 524 and #text <= 12 + 8 * start then -- the whole string, and nothing is left of it
@@ -105,4 +98,14 @@ local function countBefore(lists, i, id, from)
     end
   end
   return from
+end
+
+-- Returns how many notifications after the read position count, given the number of entries from an ID on.
+local function countUnmarked(lists, entries, from)
+  return entries > 0 and entries - lists[1].size + countBefore(lists, 1, from) or 0
+end
+
+-- Returns how many notifications count although they are not after the read position, from the ID `oldest` on.
+local function countUnreadAgain(lists, read, oldest)
+  return lists[2].size > 0 and math.max(0, countBefore(lists, 2, read + 1) - countBefore(lists, 2, oldest)) or 0
 end

@@ -4,7 +4,7 @@
 // Errors of Redis are redisx.ErrUnavailable.
 //
 // Unread counts need no counting. Sequence numbers give the total, and one sorted string of 8-byte marks gives the
-// exceptions. Readers count in Go and changes in Lua, and the model test holds both to the same result. Retention
+// exceptions. The counts by workspace and kind are counters in the user's state (sources.lua). Retention
 // applies on read: a publish renews only the log and the state, and every other key outlives what it describes. A
 // log with more removals than entries is renumbered, unless it exceeds 8 MiB.
 //
@@ -50,7 +50,7 @@ type Options struct {
 	ExpiryPlanned func()
 	BelowBadge    func(ctx context.Context, userID string)
 	Recalled      func(userID, frame string)
-	LazyIndex     bool
+	SyncedWrites  bool
 }
 
 func (o Options) withDefaults() Options {

@@ -34,25 +34,16 @@
 -- entry of the log costs as much as nine simple commands. Formatting a number or making a table costs
 -- nearly one, and tonumber parses a string twice where + 0 does so once.
 
---#include clock.lua digits.lua entry.lua flags.lua announce.lua
---#settings SHOWN LIFETIME KEEP_LOG WIDTH STORED_PREV UNMARKED READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
---#settings CHANNEL_PREFIX CHANNEL_SUFFIX TOLD_MARK SHARDED_PREFIX SHARDED_SUFFIX SHARDED_TOLD BADGE_FIELD
---#keys log state expiring presence? changes flags
+--#include clock.lua digits.lua entry.lua flags.lua markrecord.lua tell.lua life.lua sourcesfield.lua
+--#settings SHOWN LIFETIME WIDTH STORED_PREV UNMARKED READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD
+--#settings BADGE_FIELD SOURCES_FIELD
+--#keys log state expiring changes flags
 
 local function idOf(entry) return string.sub(entry[1], 1, -3) + 0 end
 
 -- Returns the id before an entry. It is in the head of the frame, so the first match is the right one.
 local function prevOf(entry)
   return string.match(entry[2][FRAME], STORED_PREV .. '(%d+)') + 0
-end
-
--- Announces a frame that is no notification to the user's devices.
-local function tell(box, frame)
-  local user = box.user
-  if box.sharded and announceHere(SHARDED_PREFIX .. user .. SHARDED_SUFFIX, SHARDED_TOLD .. frame, nodesOf(box.presence, digits(now))) then
-    return
-  end
-  redis.pcall('PUBLISH', CHANNEL_PREFIX .. TOLD_MARK .. user .. CHANNEL_SUFFIX, user .. ' ' .. frame)
 end
 
 -- Returns the range of scores of a sort, from an id on, up to another one or the last.
@@ -63,12 +54,13 @@ end
 -- Returns the inbox whose keys a row has. tell needs the row's field user, the escaped id, and sharded says
 -- whether it may use the sharded channel.
 local function openInbox(row, sharded)
-  local s = redis.call('HMGET', row.state, 'last', 'seq', 'read', 'seen', 'changed', BADGE_FIELD)
+  local s = redis.call('HMGET', row.state, 'last', 'seq', 'read', 'seen', 'changed', BADGE_FIELD, SOURCES_FIELD)
   local box = {
     log = row.log, state = row.state, expiring = row.expiring, presence = row.presence, changes = row.changes,
     edits = row.edits, flags = row.flags, reads = row.reads, user = row.user, sharded = sharded,
     horizon = now < LIFETIME and 0 or now - LIFETIME + 1, last = (s[1] or 0) + 0, seq = (s[2] or 0) + 0,
     read = (s[3] or 0) + 0, seen = (s[4] or 0) + 0, changed = (s[5] or 0) + 0,
+    sources = s[7] and validSources(s[7], s[5]),
     altered = false, badge = s[6], -- with more than 16 fields the table has room for those that are added later
   }
   if s[1] then
@@ -80,28 +72,6 @@ local function openInbox(row, sharded)
     end
   end
   return box
-end
-
--- Returns a lifetime that outlasts every notification that the log has now.
-local function lifeOf(box)
-  if not box.life then
-    local left = redis.call('PTTL', box.log)
-    box.life = digits((left >= 0 and left or left == -1 and KEEP_LOG or 0) + 3600000)
-  end
-  return box.life
-end
-
--- Returns the record of a mark that was changed at a time. Its last two bytes say how long after the
--- publish that was; an id is about the time of its publish. They are exact below 2,048 ms, and above it
--- rounded up by at most a thousandth: a client may hear of a change again, but misses none.
-local function recordOf(id, sort, time)
-  local age, halvings = time > id and time - id or 0, 0
-  while age >= 2048 do
-    age, halvings = (age + age % 2) / 2, halvings + 1
-  end
-  local low = id % 2097152 * 8 + sort -- 3 bytes, as the rest
-  local high = (id - id % 2097152) / 2097152
-  return bytesOf(high) .. bytesOf(low) .. string.char(8 * halvings + (age - age % 256) / 256, age % 256)
 end
 
 -- Returns the number of the list (flags.lua) in which a mark belongs.
@@ -210,18 +180,14 @@ local function countAfter(box, id)
   if not first then
     return 0
   end
-  local marked = box.lists[1].size - countBefore(box.lists, 1, from)
-  return box.seq - first[2][NUMBER] + 1 - marked
+  return countUnmarked(box.lists, box.seq - first[2][NUMBER] + 1, from)
 end
 
 -- Returns the numbers of unread and of unseen notifications. Call tidy before.
 local function counts(box)
   local unread, lists = countAfter(box, box.read), box.lists
   local unseen = box.seen > box.read and countAfter(box, box.seen) or unread
-  if lists[2].size > 0 then
-    unread = unread + math.max(0, countBefore(lists, 2, box.read + 1) - countBefore(lists, 2, math.max(0, now - SHOWN + 1)))
-  end
-  return unread, unseen
+  return unread + countUnreadAgain(lists, box.read, math.max(0, now - SHOWN + 1)), unseen
 end
 
 -- Returns the ms until the next notification ends, 0 without any. Call tidy before.

@@ -124,15 +124,20 @@ func (s *snapshot) loadIndex(ctx context.Context, fresh bool) (index, markLists,
 	}
 	x := parseIndex([]byte(stored.Val()))
 	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.id < state.Oldest })
-	lazy := b.o.LazyIndex
+	replaces := false
 	if fresh || int64(len(x.entries)) > 2*length.Val() { // most of them were removed
-		lazy = lazy && len(x.entries) == 0 // or every reader would find the stored index wrong
+		replaces = len(x.entries) > 0
 		x = index{}
 	}
 	if readsMarks {
 		marks, _ = parseMarks(flags.Val())
 	}
-	err := b.extendIndex(ctx, userID, &x, state, lazy)
+	had := len(x.entries)
+	err := b.extendIndex(ctx, userID, &x, state.Oldest, state.Last)
+	// A few entries are cheaper to read again than the whole index is to write.
+	if err == nil && (replaces || len(x.entries)-had >= indexStep) {
+		b.storeIndex(ctx, userID, x)
+	}
 	x.relabel(relabeled.Val())
 	if hides && !s.hidden {
 		x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.id < s.horizon() })
@@ -157,6 +162,11 @@ func (s *snapshot) oldestStored(ctx context.Context) (notify.ID, error) {
 	return idOf(entries[0]), nil
 }
 
+// forget removes the entries after one ID, up to another.
+func (x *index) forget(after, upTo notify.ID) {
+	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return after < e.id && e.id <= upTo })
+}
+
 // relabel applies the members of the sort RELABELED (inbox.lua).
 func (x *index) relabel(members []string) {
 	for _, member := range members {
@@ -165,43 +175,6 @@ func (x *index) relabel(members []string) {
 			x.entries[i].Kind = kind
 		}
 	}
-}
-
-// indexStep is how many entries one call reads for an index: 2 MiB of the largest messages.
-const indexStep = 32
-
-// extendIndex adds the entries up to state.Last, and stores the result. It reads the log without a
-// script, which would cost Redis several times as much. With lazy it does not store what one call can read again.
-func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, state State, lazy bool) error {
-	if x.upTo >= state.Last {
-		return nil
-	}
-	had := len(x.entries)
-	for x.upTo = max(x.upTo, state.Oldest-1); x.upTo < state.Last; {
-		within, cancel := b.budget(ctx)
-		entries, err := b.rdb.XRangeN(within, b.keys.Log(userID), strconv.FormatInt(int64(x.upTo+1), 10), "+", indexStep).Result()
-		cancel()
-		if err != nil {
-			return redisx.Unavailable("read history", err)
-		}
-		for _, m := range entries {
-			e := describe(frameIn(m))
-			e.id, e.ends = idOf(m), endOf(m)
-			x.upTo, x.entries = e.id, append(x.entries, e)
-		}
-		if len(entries) < indexStep {
-			x.upTo = max(x.upTo, state.Last)
-		}
-	}
-	if lazy && len(x.entries)-had < indexStep {
-		return nil
-	}
-
-	ctx, cancel := b.budget(ctx)
-	defer cancel()
-	// If Redis rejects it, the next reader does the work again.
-	_ = redisx.Run(ctx, b.rdb, indexScript, nil, &operation{b: b, userID: userID, encoded: string(x.encode())}).Err()
-	return nil
 }
 
 // indexVersion begins a stored index. One of another version is built again.

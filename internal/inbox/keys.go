@@ -22,7 +22,8 @@ func (k Keys) Log(userID string) string { return logKey.Of(k.Keyspace, userID) }
 // (seen up to), readAt and seenAt (when these last moved, Unix ms), changed (time of the last change
 // of a notification, Unix ms, or the newest id if that is later), and references of fallbacks on a
 // Redis Cluster (internal/publishing/broker/fallback.go), rebuildAt (rebuild.lua), evictedFrom and evictedUpTo (evict.lua),
-// imported (imported.lua), trimmed (trim.lua), unlisted (unlist.lua), trim1 (internal/publishing/broker/length.lua) and BadgeField.
+// imported (imported.lua), trimmed (trim.lua), unlisted (unlist.lua), trim1 (internal/publishing/broker/length.lua),
+// counts1 (counters.lua), sources1 (sources.lua) and BadgeField.
 // Outlives the log by StateAfterLog.
 func (k Keys) State(userID string) string { return stateKey.Of(k.Keyspace, userID) }
 

@@ -95,6 +95,7 @@ func TestEveryKeyOfAnInboxEnds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	fill(t, b, "u", 32) // enough for the index to be stored
 	if _, err := b.List(t.Context(), "u", inbox.Query{Filter: inbox.Filter{Kind: "none"}, Limit: 1}); err != nil {
 		t.Fatal(err)
 	}

@@ -70,6 +70,8 @@ func (o *Options) limitSettings() redisx.Settings {
 		"SLACK":     slack,
 		"ACK_SLACK": min(slack, ackSlack.Milliseconds()),
 
+		"SOURCES_MARK": " " + strconv.FormatInt(o.LogRetention.Milliseconds(), 10) + " ", // see sources.lua
+
 		"KEEP_LOG":        keepLog,
 		"KEEP_STATE":      keepLog + StateAfterLog.Milliseconds(),
 		"KEEP_ACKS":       strconv.FormatInt(keepLog, 10),

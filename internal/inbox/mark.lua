@@ -3,7 +3,8 @@
 --   ids             separated by spaces; those that are gone are left out
 --   read, archived  'true' or 'false', or nil to leave it as it is
 
---#include changeeach.lua marking.lua
+--#include batch.lua readnewest.lua
+--#defer markInbox markinbox.lua
 --#fields device ids read? archived?
 
-return changeEach(markAll)
+return runEach(function(op) return readNewest(op) or markInbox(op) end)

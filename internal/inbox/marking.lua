@@ -2,6 +2,7 @@
 
 --#include inbox.lua tidy.lua readsteps.lua
 --#include eventthings.lua if REPORT_READ
+--#defer uncount sources.lua
 --#settings SHOWN LIFETIME UNMARKED GONE READ UNREAD ARCHIVED ARCHIVED_READ ARCHIVED_UNREAD STEP_BYTES REPORT_READ
 
 local function wanted(asked, is)
@@ -34,8 +35,14 @@ local function markAll(box, change, reported)
       local wasRead, wasArchived = standing(box, id, mark)
       local read, archived = wanted(change.read, wasRead), wanted(change.archived, wasArchived)
       -- A mark proves that the notification exists, which saves loading its message.
-      if (read ~= wasRead or archived ~= wasArchived) and (mark or exists(box, id)) then
+      local found = (read ~= wasRead or archived ~= wasArchived) and (mark or exists(box, id))
+      if found then
         marks[id] = markFor(read, archived, id <= box.read)
+        if not read and not archived then
+          box.sources = false
+        elseif box.sources and not wasRead and not wasArchived then
+          uncount(box, id, type(found) == 'table' and found)
+        end
         if read ~= wasRead and #steps < STEP_BYTES then
           steps = steps .. step(read and id - 1 or id, id, now)
         end

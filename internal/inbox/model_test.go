@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -209,8 +210,8 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 		}
 	}
 	id := m.Somewhere(rng)
-	switch rng.IntN(18) {
-	case 0, 1, 2, 3:
+	switch rng.IntN(21) {
+	case 0, 1, 2, 3, 18:
 		batch := make([]notify.Draft, max(1, rng.IntN(9)-3))
 		for i := range batch {
 			d := &batch[i]
@@ -293,6 +294,16 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 		if want.Unread, want.Unseen = m.Counts(pass(0)); s != want {
 			t.Errorf("the user is at %+v, want %+v", s, want)
 		}
+		checkSources(t, b, m, user, pass(0))
+	case 19, 20:
+		r := notify.MarkRequest{IDs: []notify.ID{m.Last}, Read: new(true)}
+		s, err := b.Apply(t.Context(), inbox.Change{UserID: user, Device: "token", Kind: inbox.MarkEach, Marks: r, OnlyCounts: true})
+		check(err)
+		m.Mark(r, pass(0))
+		if unread, unseen := m.Counts(pass(0)); s.Unread != unread || s.Unseen != unseen {
+			t.Errorf("after reading the newest: %+v, want %d unread and %d unseen", s, unread, unseen)
+		}
+		checkSources(t, b, m, user, pass(0))
 	case 13:
 		checkPage(t, b, m, user, id, 1+rng.IntN(25), pass)
 	case 15:
@@ -313,6 +324,25 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 		if wrong := m.differs(pass(0)); wrong != "" {
 			t.Error("a device that came back:", wrong)
 		}
+	}
+}
+
+// checkSources compares the counts by workspace and kind with a recount of the model's entries.
+func checkSources(t *testing.T, b *node, m *model, user string, now time.Time) {
+	want := inbox.Counts{Kinds: map[string]int{}, Workspaces: map[string]int{}}
+	for _, e := range m.Entries {
+		if !e.Read && !e.Archived && !e.Expired(now) {
+			want.Unread++
+			want.Kinds[e.Kind]++
+			want.Workspaces[e.Workspace]++
+		}
+	}
+	delete(want.Kinds, "")
+	delete(want.Workspaces, "")
+
+	got, err := b.counts(t.Context(), user, nil)
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("counts: %+v, %v; want %+v", got, err, want)
 	}
 }
 

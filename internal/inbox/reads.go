@@ -140,13 +140,18 @@ func (r *reads) frameSize(userID string) int {
 
 // learn records the size of a user's entries for frameSize.
 func (r *reads) learn(userID string, entries []entry) {
-	if len(entries) == 0 {
-		return
-	}
 	size := 0
 	for _, e := range entries {
 		size += len(e.frame)
 	}
+	r.learnSize(userID, size, len(entries))
+}
+
+// learnSize is learn for a number of frames that have so many bytes together.
+func (r *reads) learnSize(userID string, size, frames int) {
+	if frames == 0 {
+		return
+	}
 	hash := maphash.String(r.seed, userID)
-	r.sizes[hash%uint64(len(r.sizes))].Store(hash>>32<<32 | uint64(size/len(entries)))
+	r.sizes[hash%uint64(len(r.sizes))].Store(hash>>32<<32 | uint64(size/frames))
 }

@@ -1,6 +1,6 @@
 -- Writes what a device has marked: the marks, and in Keys.Reads what it has marked as read or unread.
 
---#include inbox.lua steps.lua
+--#include inbox.lua steps.lua insertmark.lua
 --#settings SLACK
 --#keys reads
 
@@ -22,7 +22,18 @@ end
 local function changeMarks(box, marks)
   local list = box.lists[1]
   local newest = list.size > 0 and not box.altered and (list.high or recordAt(box.lists, 1, list.size - 1))
-  setMarks(box, marks, nextChange(box))
-  insist('HSET', box.state, 'changed', digits(box.changed))
-  saveMarks(box, false, newest and livesLongEnough(box, newest))
+  local keepLife = newest and livesLongEnough(box, newest)
+  local id, sort = next(marks)
+  local time = nextChange(box)
+  storeChange(box)
+
+  if newest and list.size > 64 and not next(marks, id) and listOf(box, id, sort) == 1 and not markOf(box, id) then
+    local records = list.size + box.lists[2].size + box.lists[3].size + box.lists[4].size
+    local life = not keepLife and lifeOf(box)
+    insertMark(box.flags, recordOf(id, sort, time), countBefore(box.lists, 1, id), list.size, records, life)
+    box.lists = readLists(box.flags)
+  else
+    setMarks(box, marks, time)
+    saveMarks(box, false, keepLife)
+  end
 end

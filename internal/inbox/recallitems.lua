@@ -57,6 +57,9 @@ return reviseEach(function(box, op)
       if not read and not archived and id > now - SHOWN then
         unread = unread - 1
         unseen = id > math.max(box.read, box.seen) and unseen - 1 or unseen
+        if box.sources then
+          uncount(box, id, entry)
+        end
       end
 
       reply[i] = withoutMessage(edits[i] or entry[2][FRAME])

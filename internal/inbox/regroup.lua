@@ -238,6 +238,7 @@ local function show(box, item, frame, event)
     redis.call('ZREMRANGEBYSCORE', box.changes, span(RELABELED, item, item))
     put(box, RELABELED, item, 'l' .. digits(item) .. ' ' .. (own.kind or ''))
     forgetTrimmed(box, RELABELED)
+    box.sources = false
   end
   fields.ts = own.ts
   revise(box, fields, rest, own.ts)

@@ -1,6 +1,7 @@
 -- Removes notifications from a log, for a recall or a collapse.
 
 --#include inbox.lua edits.lua changeset.lua tidy.lua
+--#defer uncount sources.lua
 --#settings SHOWN HOLE REMOVER WIDTH HAS_OTHER_ITEMS OTHER_ITEM_KEYS
 
 -- Returns the score and the member of the hole that an entry leaves. Holes that meet become one. tidied says that
@@ -37,6 +38,9 @@ local function remove(box, id, entry, by)
   local unread, unseen = counts(box)
   if not read and not archived and id > now - SHOWN then
     unread, unseen = unread - 1, id > box.read and id > box.seen and unseen - 1 or unseen
+    if box.sources then
+      uncount(box, id, entry)
+    end
   end
   -- The first write, because a full Redis accepts a deletion, and then all further writes of the script.
   redis.call('XDEL', box.log, entry[1])

@@ -27,7 +27,8 @@ local function revise(box, fields, rest, ts)
   redis.call('PEXPIRE', box.edits, lifeOf(box))
   prune(box)
   if fields.inbox == false then -- no client has it
-    redis.call('HSET', box.state, 'changed', digits(nextChange(box)))
+    nextChange(box)
+    storeChange(box)
     return frame
   end
 

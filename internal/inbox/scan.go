@@ -18,11 +18,15 @@ type scannedLog struct {
 	entries       []scannedEntry // oldest first, without email-only entries
 	emailOnly     []scannedEntry // oldest first
 	last, changed notify.ID
+
+	index   index // has both kinds of entries
+	now     int64 // by Redis's clock, Unix ms
+	counted bool  // the user has counters by source
 }
 
 type scannedEntry struct {
 	id     notify.ID
-	source string
+	source string // the workspace, a line break and the kind
 	// kinds is set only for a notification group whose events have several kinds. It lists the hashes of those kinds,
 	// except for the kind in the group's frame.
 	kinds string
@@ -31,57 +35,83 @@ type scannedEntry struct {
 	current bool
 }
 
-func (b *Boxes) scan(ctx context.Context, userID string) (log scannedLog, _ error) {
-	state := redis.NewSliceCmd(ctx, "hmget", b.keys.State(userID), "last", "changed")
-	first := &trip{cmds: []redis.Cmder{state}, timed: true}
-	if _, err := b.read(ctx, userID, first); err != nil {
+func (b *Boxes) scan(ctx context.Context, userID string) (scannedLog, error) {
+	log, err := b.listEntries(ctx, userID)
+	if err != nil {
 		return log, err
 	}
-	if len(state.Val()) != 2 {
+
+	for _, e := range log.index.entries {
+		entry := scannedEntry{id: e.id, source: e.Workspace + "\n" + e.Kind}
+		if e.ends == emailOnlyEnds {
+			log.emailOnly = append(log.emailOnly, entry)
+			continue
+		}
+
+		entry.current = log.now-int64(e.id) < SparedFor.Milliseconds() && (e.ends == 0 || e.ends > log.now)
+		log.entries = append(log.entries, entry)
+	}
+
+	if len(log.emailOnly) > 0 {
+		err = b.scanEmailOnly(ctx, userID, log)
+	}
+	if err == nil {
+		err = b.scanGroups(ctx, userID, log)
+	}
+
+	return log, err
+}
+
+// listEntries begins a scan with an index that lists exactly the log's entries. The stored index saves reading the
+// older ones. It may list removed entries, so it is used only if its number of entries turns out right.
+func (b *Boxes) listEntries(ctx context.Context, userID string) (log scannedLog, _ error) {
+	// The length comes first, so that a publish between the commands cannot make up for a removed entry.
+	length := redis.NewIntCmd(ctx, "xlen", b.keys.Log(userID))
+	state := redis.NewSliceCmd(ctx, "hmget", b.keys.State(userID), "last", "changed", sourcesField)
+	holes := redis.NewZSliceCmd(ctx, "zrangebyscore", b.keys.Changes(userID), firstHole, afterHoles-1, "withscores")
+	t := &trip{cmds: []redis.Cmder{length, state, holes}, timed: true}
+	t.addRange(ctx, "xrange", b.keys.Log(userID), "-", "+", "count", 1)
+
+	oldest, err := b.read(ctx, userID, t)
+	if err != nil {
+		return log, err
+	}
+	if len(state.Val()) != 3 {
 		return log, errReply
 	}
 
-	now := notify.ID(first.now.Val().UnixMilli())
-	log.last = cmp.Or(idIn(state.Val()[0]), now) // the state key may have been lost
+	log.now = t.now.Val().UnixMilli()
+	log.last = cmp.Or(idIn(state.Val()[0]), notify.ID(log.now)) // the state key may have been lost
 	log.changed = idIn(state.Val()[1])
+	log.counted = state.Val()[2] != nil
+	if len(oldest) == 0 {
+		return log, nil
+	}
 
-	hasGroups := false
-
-	for from := notify.ID(0); ; {
-		count := b.reads.fitting(userID, listBytes)
-		t := &trip{bytes: count * b.reads.frameSize(userID)}
-		t.addRange(ctx, "xrange", b.keys.Log(userID), int64(from), int64(log.last), "count", count)
-
-		entries, err := b.read(ctx, userID, t)
-		b.reads.learn(userID, entries)
-
-		for _, e := range entries {
-			from = e.id + 1
-
-			ends := idIn(e.ends)
-			if ends == emailOnlyEnds {
-				ends = idIn(expiresAt(e.frame))
-				log.emailOnly = append(log.emailOnly, scannedEntry{id: e.id, source: sourceOf(e.frame), current: ends == 0 || ends > now})
-				continue
-			}
-
-			current := int64(now-e.id) < SparedFor.Milliseconds() && (ends == 0 || ends > now)
-			log.entries = append(log.entries, scannedEntry{id: e.id, source: sourceOf(e.frame), current: current})
-			hasGroups = hasGroups || strings.Contains(headOf(e.frame), `,"group":{`)
-		}
-
-		if len(entries) == count {
-			continue
-		}
-		if err == nil && len(log.emailOnly) > 0 {
-			err = b.scanOutcomes(ctx, userID, log)
-		}
-		if err == nil && hasGroups {
-			err = b.scanGroups(ctx, userID, log)
-		}
-
+	stored, err := b.storedIndex(ctx, userID)
+	if err != nil {
 		return log, err
 	}
+	stored.forget(0, oldest[0].id-1)
+	for _, hole := range holesIn(holes.Val()) {
+		stored.forget(hole.Prev, hole.ID)
+	}
+
+	complete := func(x index) error {
+		err := b.extendIndex(ctx, userID, &x, oldest[0].id, log.last)
+		x.forget(log.last, notify.MaxID)
+		x.upTo = log.last
+		log.index = x
+
+		return err
+	}
+
+	err = complete(stored)
+	if err == nil && stored.upTo > 0 && len(log.index.entries) != int(length.Val()) {
+		err = complete(index{})
+	}
+
+	return log, err
 }
 
 // scanGroups sets the kinds field of each log entry that shows a notification group. An entry's source has only the
@@ -160,11 +190,19 @@ func idsBetween(entries []scannedEntry, from, upTo notify.ID) (ids []notify.ID) 
 	return ids
 }
 
-// onlySource returns the source that all entries share, or "" if they have several.
-func onlySource(entries []scannedEntry) string {
+// onlySource returns the source that all entries share, in the form of flow.lua, or "" if they have several.
+func (b *Boxes) onlySource(ctx context.Context, userID string, entries []scannedEntry) (string, error) {
 	if len(entries) == 0 || slices.ContainsFunc(entries, func(e scannedEntry) bool { return e.source != entries[0].source || e.kinds != "" }) {
-		return ""
+		return "", nil
 	}
 
-	return entries[0].source
+	t := &trip{}
+	t.addRange(ctx, "xrevrange", b.keys.Log(userID), int64(entries[len(entries)-1].id), int64(entries[0].id), "count", 1)
+
+	newest, err := b.read(ctx, userID, t)
+	if len(newest) == 0 {
+		return "", err
+	}
+
+	return sourceOf(newest[0].frame), nil
 }

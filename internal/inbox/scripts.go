@@ -24,6 +24,7 @@ type scripts struct {
 	snapshot, stateEach, changes, get, follow *redisx.Script
 	trim, drop, replan                        *redisx.Script
 	progress, evict, events, waits            *redisx.Script
+	counts, storeSources                      *redisx.Script
 	tidyingSnapshot, tidyingStateEach         *redisx.Script
 	getMany, recallItems                      *redisx.Script
 }
@@ -37,6 +38,7 @@ var (
 		mark: Lua.Script("mark", "mark.lua"), action: Lua.Script("action", "action.lua"), recall: Lua.Script("recall", "recall.lua"),
 		update: Lua.Script("update", "update.lua"), reached: Lua.Script("reached", "reached.lua"), expire: Lua.Script("expire", "expire.lua"),
 		snapshot: Lua.Script("log", "snapshot.lua"), stateEach: Lua.Script("state", "stateeach.lua"),
+		counts: Lua.Script("log", "counts.lua"), storeSources: Lua.Script("log", "storesources.lua"),
 		changes: Lua.Script("changes", "changes.lua"), get: Lua.Script("get", "get.lua"), follow: Lua.Script("get", "follow.lua"),
 		progress: Lua.Script("reached", "progress.lua"), evict: Lua.Script("sweep", "evict.lua"),
 		events: Lua.Script("get", "events.lua"), trim: Lua.Script("sweep", "trim.lua"), replan: Lua.Script("sweep", "replan.lua"),
@@ -57,6 +59,8 @@ func (b *Boxes) newScripts() scripts {
 	for _, script := range []**redisx.Script{&s.ack, &s.read, &s.seen, &s.mark, &s.recall, &s.update, &s.reached, &s.snapshot, &s.stateEach, &s.changes, &s.get, &s.follow, &s.progress, &s.evict, &s.events, &s.trim, &s.drop, &s.replan, &s.waits, &s.getMany, &s.recallItems} {
 		*script = b.FollowLimits(*script, settings)
 	}
+	s.counts = b.FollowLimits(s.counts, settings)
+	s.storeSources = b.FollowLimits(s.storeSources, settings)
 	maps.Copy(settings, tidies)
 	s.tidyingSnapshot, s.tidyingStateEach = b.FollowLimits(defaultScripts.snapshot, settings), b.FollowLimits(defaultScripts.stateEach, settings)
 	settings["QUEUE_ITEM"] = queueItem(o.ExpiryEvents)
@@ -91,6 +95,7 @@ func (o Options) Settings() redisx.Settings {
 		"RUN": sortRun, "REMOVER": sortRemover, "PLANS": sortPlans, "WIDTH": int64(1) << sortBits, "LATE": verdictLate,
 		"BADGE_FIELD": BadgeField, "BELOW_BADGE": verdictBelowBadge,
 		"DEVICES": maxDevices, "STEP_BYTES": maxStepBytes, "ACK_RANGES": maxAckRanges, "HIDDEN_MARK": hiddenMark,
+		"SOURCES_FIELD": sourcesField, "SOURCES_BYTES": maxSourcesBytes, "INDEX_STEP": indexStep, "STORES_COUNTS": !o.SyncedWrites,
 		"FAILED":     failedMark,
 		"MARK_BYTES": strconv.Itoa(markBytes), "HOLES_FROM": strconv.FormatInt(firstHole, 10), "HOLES_UP_TO": strconv.FormatInt(afterHoles-1, 10),
 		"TIDIES": false, "CLUSTERED": false,

@@ -234,11 +234,12 @@ func TestAnOlderIndexDoesNotMislead(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb *redis.Client) {
 		b := newNode(rdb, broker.Options{Budget: patience})
-		publish(t, b, inWorkspace("a", 2)...)
-		wantWorkspaces(t, b, map[string]int{"a": 2})
+		publish(t, b, inWorkspace("a", 40)...) // enough for the index to be stored
+		wantWorkspaces(t, b, map[string]int{"a": 40})
+		rdb.HDel(t.Context(), stateKey("u"), "sources1")
 		const key = "user:{u}:index"
 		rdb.Set(t.Context(), key, "\x01"+strings.Replace(rdb.Get(t.Context(), key).Val()[1:], "\x00\x01a", "\x00\x01b", 1), 0)
-		wantWorkspaces(t, b, map[string]int{"a": 2})
+		wantWorkspaces(t, b, map[string]int{"a": 40})
 
 		rdb.Del(t.Context(), "user:{u}:log", "user:{u}:state") // as release 0.2.0 erases a user
 		wantWorkspaces(t, b, map[string]int{})
@@ -264,6 +265,7 @@ func TestAWholeLogIsReadAndCountedWithoutItsMessages(t *testing.T) {
 		n, _ := strconv.Atoi(rdb.InfoMap(t.Context(), "stats").Item("Stats", "total_net_output_bytes"))
 		return n
 	}
+	rdb.HDel(t.Context(), stateKey("u"), "sources1")
 	before := sent()
 	wantWorkspaces(t, b, map[string]int{"b": 600})
 	if each := (sent() - before) / 3000; each > 30 {

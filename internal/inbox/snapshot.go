@@ -231,10 +231,14 @@ func (s *snapshot) holes(ctx context.Context, after, upTo notify.ID) ([]notify.F
 	if _, err := s.send(ctx, &trip{cmds: []redis.Cmder{within, beyond}}); err != nil {
 		return nil, err
 	}
-	var holes []notify.Frame
-	for _, z := range append(within.Val(), beyond.Val()...) {
+	return holesIn(append(within.Val(), beyond.Val()...)), nil
+}
+
+// holesIn converts members of the sort HOLE (inbox.lua) to the frames that holes returns.
+func holesIn(members []redis.Z) (holes []notify.Frame) {
+	for _, z := range members {
 		member, _ := z.Member.(string)
 		holes = append(holes, notify.Frame{Event: "notification", ID: notify.ID(int64(z.Score) - firstHole), Prev: idIn(strings.TrimPrefix(member, "-"))})
 	}
-	return holes, nil
+	return holes
 }

@@ -10,7 +10,7 @@
 
 local op, list = rowAt(1)
 if op.withCounts then
-  list = summary(op)
+  list = summary(op, true)
 else
   local s = redis.call('HMGET', op.state, 'last', 'read', 'changed')
   list = { s[1] or 0, s[2] or 0, s[3] or 0, s[3] and redis.call('GETRANGE', op.flags, '0', MARK_BYTES) or '' }

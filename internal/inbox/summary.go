@@ -19,7 +19,7 @@ var errReply = errors.New("unexpected reply")
 
 func (b *Boxes) parseSummary(values []any) (s summary, err error) {
 	const marksAt = 3
-	var n [11]int64
+	var n [9]int64
 	if len(values) <= marksAt || len(values) > len(n) {
 		return s, errReply
 	}
@@ -42,21 +42,5 @@ func (b *Boxes) parseSummary(values []any) (s summary, err error) {
 		Last: notify.ID(n[0]), Read: notify.ID(n[1]), Changed: notify.ID(n[2]), Unread: int(n[7]), Unseen: int(n[8]),
 		Oldest: notify.ID(n[4]), ExpiresIn: time.Duration(n[5]) * time.Millisecond, Room: max(0, b.currentLimits().LogLength-int(n[6])), Retention: b.Retention(),
 	}
-	if len(values) == len(n) {
-		s.countMarks(notify.ID(n[9]), notify.ID(n[10]))
-	}
 	return s, nil
-}
-
-// countMarks corrects counts that include every entry from an id on. It must agree with counts in
-// inbox.lua.
-func (s *summary) countMarks(firstUnread, firstUnseen notify.ID) {
-	done, again := s.marks[0], s.marks[1]
-	if firstUnread != 0 {
-		s.Unread -= countFrom(done, firstUnread)
-	}
-	if firstUnseen != 0 {
-		s.Unseen -= countFrom(done, firstUnseen)
-	}
-	s.Unread += max(0, countFrom(again, s.Oldest)-countFrom(again, s.Read+1))
 }

@@ -1,21 +1,29 @@
--- Reads what a State is computed from (summary.go). The counts are left to Go, so the usual script needs none
--- of inbox.lua. Only with TIDIES can it read an inbox that must be tidied first.
+-- Reads a State (summary.go). The usual script needs none of inbox.lua. Only with TIDIES can it read an inbox that must be tidied first.
 
 --#include clock.lua entry.lua
 --#include tidy.lua if TIDIES
+--#defer countMarks countmarks.lua
 --#settings TIDIES SHOWN MARK_BYTES HOLES_FROM HOLES_UP_TO
 --#keys log state expiring changes flags
+
+-- Returns the number of entries after a position, and the first one's id. s has the state's fields last and seq.
+local function entriesAfter(log, s, position)
+  local first = position ~= s[1] and redis.call('XRANGE', log, position .. '-1', '+', 'COUNT', '1')[1]
+  if not first then
+    return 0
+  end
+  return s[2] - first[2][NUMBER] + 1, string.sub(first[1], 1, -3) + 0
+end
 
 -- Returns a list for the inbox whose keys a row has:
 --
 --   1 to 3  last, read and changed of its state
---   4       its marks (flags.lua), cut off after MARK_BYTES
+--   4       its marks (flags.lua), cut off after MARK_BYTES; '' without withMarks
 --   5 to 7  the oldest id, the ms until the next notification ends, and the length of the log
 --   8, 9    the numbers of unread and of unseen notifications
---   10, 11  present if these numbers disregard the marks: the first id that each includes, 0 for none
 --
 -- The list is empty if that takes TIDIES. It sets row.paused if the user's preferences may have a pause.
-local function summary(row)
+local function summary(row, withMarks)
   local log = row.log
   local s = redis.call('HMGET', row.state, 'last', 'seq', 'read', 'seen', 'changed', 'paused')
   row.paused = s[6]
@@ -30,9 +38,9 @@ local function summary(row)
   end
   local marks, ends, ready = '', math.huge, s[1]
   if s[5] or redis.call('EXISTS', row.expiring, row.flags) > 0 then
-    marks = redis.call('GETRANGE', row.flags, '0', MARK_BYTES) or ''
+    marks = redis.call('GETRANGE', row.flags, '0', withMarks and MARK_BYTES or '523') or ''
     ends = (redis.call('ZRANGE', row.expiring, '0', '0', 'WITHSCORES')[2] or ends) + 0
-    ready = ready and ends > now and #marks <= MARK_BYTES + 0
+    ready = ready and ends > now
   end
   if ready then
     local oldest, stored = string.sub(first[1], 1, -3) + 0, s[2] - first[2][NUMBER] + 1
@@ -43,25 +51,25 @@ local function summary(row)
         and redis.call('ZCOUNT', row.changes, HOLES_FROM, HOLES_UP_TO) > 0
     end
     if ready then
-      local list = { last, read, changed, marks, oldest, math.min(oldest + SHOWN, ends) - now, length, stored, stored, oldest, oldest }
-      local before = oldest - 1
-      for i = 8, 9 do -- the read position, then the seen position
-        local position = i == 8 and read or seen
-        if position + 0 > before then
-          local after = position ~= last and redis.call('XRANGE', log, position .. '-1', '+', 'COUNT', '1')[1]
-          list[i], list[i + 2] = after and s[2] - after[2][NUMBER] + 1 or 0, after and string.sub(after[1], 1, -3) or 0
-          list[9], list[11] = list[i], list[i + 2]
-          before = position + 0
-        end
+      local unread, firstUnread = stored, oldest
+      if read + 0 >= oldest then
+        unread, firstUnread = entriesAfter(log, s, read)
       end
-      return list
+      local unseen, firstUnseen = unread, firstUnread
+      if seen + 0 >= oldest and seen + 0 > read + 0 then
+        unseen, firstUnseen = entriesAfter(log, s, seen)
+      end
+      if marks ~= '' then
+        unread, unseen = countMarks(row.flags, marks, read + 0, oldest, unread, firstUnread, unseen, firstUnseen)
+      end
+      return { last, read, changed, withMarks and marks or '', oldest, math.min(oldest + SHOWN, ends) - now, length, unread, unseen }
     end
   end
   local list
   if TIDIES then
     local box = openInbox(row)
     tidy(box)
-    list = { box.last, box.read, box.changed, marks, box.first and box.oldest or 0, timeLeft(box), box.length, counts(box) }
+    list = { box.last, box.read, box.changed, withMarks and marks or '', box.first and box.oldest or 0, timeLeft(box), box.length, counts(box) }
   end
   return list or {}
 end

@@ -65,12 +65,13 @@ local function tidy(box, marksOnly)
 end
 
 -- Returns whether a notification that is not marked as GONE is there. Call tidy before. The newest one
--- needs no lookup: its removal would have set changed, and tidy has marked it if it has expired.
+-- needs no lookup: its removal would have set changed, and tidy has marked it if it has expired. For any other
+-- the result is its entry.
 local function exists(box, id)
   if box.first and id == box.last and id > box.changed and id > box.read then
     return true
   end
 
   local entry = entryOf(box, id)
-  return entry and hasBell(entry)
+  return entry and hasBell(entry) and entry
 end

@@ -6,13 +6,14 @@ import (
 	"strconv"
 	"sync"
 
+	"herald/internal/notify"
 	"herald/internal/redis/redisx"
 )
 
 // The publish script trims a user's log itself only if all entries are known to have the same source (workspace and
 // kind). Otherwise the entries must be read to choose which to keep, which could block Redis if a script did it. So the
-// script only reports that the log is too long (internal/publishing/broker/length.lua), and the publishing node scans the log with plain
-// commands. If that node dies first, a later publish reports the log again.
+// script only reports that the log is too long (internal/publishing/broker/length.lua), and the publishing node scans the log, with the
+// help of its index. If that node dies first, a later publish reports the log again.
 
 const (
 	concurrentScans = 4
@@ -104,10 +105,33 @@ func (b *Boxes) trimOnce(ctx context.Context, userID string) (again bool, _ erro
 	op.upTo = log.last
 	op.value = strconv.Itoa(limit + len(log.emailOnly) - len(dropped))
 	if len(log.emailOnly) == 0 {
-		op.flow = onlySource(kept)
+		op.flow, err = b.onlySource(ctx, userID, kept)
+		if err != nil {
+			return false, err
+		}
+	}
+
+	if op.flow == "" { // otherwise publishes trim the log themselves from now on
+		b.prepareReaders(ctx, userID, log, slices.Concat(excess, dropped))
 	}
 
 	return b.runTrim(ctx, b.scripts.replan, op)
+}
+
+// prepareReaders stores the index for the next scan, and counts again for the next badge. Both do that work themselves
+// if it fails here.
+func (b *Boxes) prepareReaders(ctx context.Context, userID string, log scannedLog, removed []notify.ID) {
+	slices.Sort(removed)
+	log.index.entries = slices.DeleteFunc(log.index.entries, func(e indexEntry) bool {
+		_, found := slices.BinarySearch(removed, e.id)
+
+		return found
+	})
+	b.storeIndex(ctx, userID, log.index)
+
+	if log.counted && len(removed) > 0 {
+		_, _ = b.recountSources(ctx, userID)
+	}
 }
 
 func (b *Boxes) runTrim(ctx context.Context, script *redisx.Script, op *operation) (bool, error) {

@@ -1,6 +1,9 @@
--- Appends to a user's log, and takes that back when a later step fails. ttl is in ms. For noBell see inbox/emailonly.go.
+-- Appends to a user's log. ttl is in ms. For noBell see inbox/emailonly.go.
 
---#include start.lua upkeep.lua length.lua inbox/entry.lua
+--#include start.lua inbox/entry.lua
+--#defer removeEntry undo.lua
+--#defer renew upkeep.lua
+--#defer checkLength length.lua
 --#include expiring.lua if TTLS
 --#settings TTLS COLLAPSES LOG_LENGTH MAXLEN SLACK STORED_HEAD STORED_PREV STORED_TS NO_RECORD
 --#keys log state expiring?
@@ -8,38 +11,7 @@
 
 local lastTTL, lastExpires -- the notifications of a call often have the same ttl
 
--- Removes an entry that this call has appended. Returns false if Redis rejects that.
---
--- Its id is not used again: a fallback may still name it, and XADD would reject it. The state's field undone
--- keeps the highest such id.
-local function removeEntry(n, entry)
-  if redis.pcall('XDEL', n.log, entry.id .. '-0') ~= 1 then
-    return false
-  end
-  local undone = redis.pcall('HGET', n.state, 'undone')
-  if type(undone) ~= 'string' or undone + 0 < entry.id + 0 then
-    redis.pcall('HSET', n.state, 'undone', entry.id)
-  end
-  if redis.pcall('XLEN', n.log) == 0 then
-    redis.pcall('DEL', n.log)
-  end
-  return true
-end
-
--- Reverts the user's last append. What MAXLEN has trimmed for it stays trimmed.
-local function undo(n, entry)
-  removeEntry(n, entry)
-  if n.ttl or n.noBell then
-    redis.pcall('ZREM', n.expiring, entry.id)
-  end
-  if entry.seq > 1 then
-    redis.pcall('HSET', n.state, 'last', entry.prev, 'seq', string.format('%d', entry.seq - 1))
-  else
-    redis.pcall('HDEL', n.state, 'last', 'seq', NO_RECORD)
-  end
-end
-
--- Appends a notification whose frame ends with tail. state has the fields last, seq, NO_RECORD, undone and trim1 of
+-- Appends a notification whose frame ends with tail. state has the fields last, seq, NO_RECORD and undone of
 -- the user's state, and noRecord notes there that the user has no preferences. Returns the entry: its id, frame
 -- and number seq, and the id prev before it.
 local function append(n, tail, state, noRecord)
@@ -64,7 +36,7 @@ local function append(n, tail, state, noRecord)
   -- The log can only be too long once seq exceeds its length. A collapse may make room, so it trims afterwards.
   local plan, ends = nil, TTLS and n.noBell and '1' or expires
   if seq > LOG_LENGTH then
-    plan, entry.cuts = checkLength(n, entry, state[5])
+    plan, entry.cuts = checkLength(n, entry, redis.call('HGET', n.state, 'trim1'))
   end
   if entry.cuts and not COLLAPSES then
     redis.call('XADD', log, 'MAXLEN', MAXLEN, id, 'f', frame, 'n', number, 'x', ends or '0')

@@ -82,9 +82,9 @@ type Options struct {
 	// Optional.
 	Recalled func(userID, frame string)
 
-	// LazyIndex makes readers store a user's index only once it lacks 32 entries, and otherwise read those from the
-	// log. It is for a Redis that syncs every write.
-	LazyIndex bool
+	// SyncedWrites says that Redis syncs every write to disk. A badge then stores a user's counts only once they lack 32
+	// notifications, and otherwise reads those from the log.
+	SyncedWrites bool
 
 	// StoredFallback gets each draft that was stored with a fallback, and when, in Unix ms by Redis's clock. It must
 	// neither block nor keep the draft. Optional.

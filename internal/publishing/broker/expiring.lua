@@ -2,8 +2,7 @@
 -- can be left out of unread counts once it has expired. The times are in the user's sorted set `expiring`, which maps
 -- an ID to Unix ms. An email-only notification (`noBell`) gets the time 1, so it counts as expired from the start.
 
---#include redisx/lifetime.lua
---#settings LOG_LENGTH KEEP_BESIDE_LOG
+--#settings LOG_LENGTH KEEP_LOG KEEP_BESIDE_LOG
 --#keys log state expiring?
 
 -- Removes the expiry times of notifications that have been trimmed from the log, the Redis stream of the user's
@@ -26,7 +25,12 @@ end
 -- that was just appended for it (append.lua), and `ends` is the expiry time in Unix ms.
 local function noteExpiry(n, entry, ends)
   redis.pcall('ZADD', n.expiring, ends, entry.id)
-  redis.pcall('PEXPIRE', n.expiring, longerLife(n.expiring, KEEP_BESIDE_LOG))
+
+  -- The key gets an hour more than the log, and needs no renewal until half of that hour is used up.
+  local left = redis.pcall('PTTL', n.expiring)
+  if type(left) ~= 'number' or left < KEEP_LOG + 1800000 then
+    redis.pcall('PEXPIRE', n.expiring, KEEP_BESIDE_LOG)
+  end
   if entry.seq >= LOG_LENGTH then
     pruneExpiring(n)
   end

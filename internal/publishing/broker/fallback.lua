@@ -7,6 +7,7 @@
 -- field is that reference, and the user's state records which id it means.
 
 --#include start.lua append.lua
+--#defer undo undo.lua
 --#settings CLUSTERED
 --#keys fallbackList? fallbackDue? if SINGLE_SERVER
 --#fields user fallback?

@@ -19,7 +19,7 @@
 --
 -- inbox/plans.lua keeps the fallbacks before the last.
 
---#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua
+--#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua inbox/flow.lua
 --#include inbox/plans.lua inbox/flow.lua inbox/traces.lua hold.lua split.lua times.lua
 --#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH
 --#fields eventUrgency? eventDigest? eventKind? eventRule? eventChannels?

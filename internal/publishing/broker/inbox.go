@@ -11,7 +11,7 @@ func (o Options) forInbox() inbox.Options {
 	return inbox.Options{
 		LogLength: o.LogLength, LogRetention: o.LogRetention, Budget: o.Budget, States: o.States, Log: o.Log, Keys: o.Keys,
 		ReadEvents: o.ReadEvents, ExpiryEvents: o.ExpiryEvents, ActionEvents: o.ActionEvents, Turn: o.Turn, ExpiryPlanned: o.ExpiryPlanned,
-		BelowBadge: o.BelowBadge, Recalled: o.Recalled, LazyIndex: o.LazyIndex,
+		BelowBadge: o.BelowBadge, Recalled: o.Recalled, SyncedWrites: o.SyncedWrites,
 	}
 }
 

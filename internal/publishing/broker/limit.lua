@@ -8,18 +8,13 @@
 --#settings UNASKED
 --#args window
 
-local function loadAdmit()
-  --#insert ADMIT
-  return admit
-end
-
 -- Returns how many requests are admitted, and a line with the clock and those three integers. If admit fails, all
 -- are admitted, and the line is UNASKED.
-local function admitRequests(count)
-  local micros = clock[1] * 1000000 + clock[2]
-  local ok, places, wait, reset = pcall(loadAdmit(), window, count, micros)
+local function admitRequests(requests)
+  --#insert ADMIT
+  local ok, places, wait, reset = pcall(admit, window, requests, micros)
   if not ok then
-    return count, UNASKED
+    return requests, UNASKED
   end
   return places, string.format('%d %d %d %d', micros, places, wait, reset)
 end

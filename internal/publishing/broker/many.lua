@@ -10,6 +10,7 @@
 
 --#include steps.lua record.lua redisx/lifetime.lua
 --#include limit.lua if LIMITED
+--#defer undo undo.lua
 --#settings LIMITED DENIED
 --#keys record?
 --#args print recordLife offset:number

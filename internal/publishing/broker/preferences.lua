@@ -13,7 +13,7 @@
 -- A workspace's preferences (recipients/workspace.go) skip the notification, or exempt it from the general choices of
 -- kinds. They have no function and no field of their own, which would each cost every publish in a workspace.
 local function applyPreferences(n, state)
-  if WORKSPACES and not state[6] and n.policy ~= 'locked' then
+  if WORKSPACES and not state[5] and n.policy ~= 'locked' then
     local hash = n.workspaces or string.sub(n.log, 1, -#'log' - 1) .. 'workspaces'
     local choices, kind = '', n.kind or ''
     if redis.call('EXISTS', hash) == 1 then

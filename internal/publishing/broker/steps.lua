@@ -9,7 +9,9 @@
 -- A row lacks the key presence if no lookup is needed, and its user then counts as online (needsPresence in
 -- values.go). A skip that Go has decided comes before the user's stored preferences.
 
---#include start.lua append.lua preferences.lua inbox/announce.lua
+--#include start.lua append.lua inbox/nodes.lua
+--#include inbox/announce.lua if SHARDED
+--#defer applyPreferences preferences.lua
 --#include fallback.lua if FALLBACKS
 --#include latersteps.lua if LATER_STEPS
 --#include collapse.lua if COLLAPSES
@@ -29,9 +31,9 @@ local function store(n)
   if n.skip then
     return nil
   end
-  local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', 'trim1', NO_WORKSPACES)
-    or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', 'trim1')
-  local noRecord = (not state[3] or n.policy or (WORKSPACES and not state[6])) and applyPreferences(n, state)
+  local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', NO_WORKSPACES)
+    or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone')
+  local noRecord = (not state[3] or n.policy or (WORKSPACES and not state[5])) and applyPreferences(n, state)
   if THINGS and n.mute and not n.skip then
     applyMute(n)
   end

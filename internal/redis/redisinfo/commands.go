@@ -9,7 +9,7 @@ import (
 // (internal/testing/rules/scripts_test.go).
 var needed = words(`
 	copy del exists get getrange hdel hexists hget hgetall hincrby hkeys hlen hmget hset hsetnx hvals lindex lrange lrem lset ltrim pexpire pexpireat pttl publish pubsub rename rpush
-	set strlen time type unlink xadd xdel xlen xrange xrevrange xtrim zadd zcard zcount zrange zrangebyscore zrem zremrangebyrank
+	set setrange strlen time type unlink xadd xdel xlen xrange xrevrange xtrim zadd zcard zcount zrange zrangebyscore zrem zremrangebyrank
 	zmscore zpopmin zremrangebylex zremrangebyscore zrevrange zrevrangebylex zscore zunionstore`)
 
 // optional are those of needed that the scripts can do without.

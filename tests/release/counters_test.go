@@ -1,0 +1,63 @@
+package release
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"testing"
+
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
+)
+
+// The last release knows no counters, and counts from the log each time. So its counts are the expected ones.
+func TestCountersNoticeChangesOfTheLastRelease(t *testing.T) {
+	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
+		env := gatewaytest.Settings(redistest.Start(t).URL(), noExitDelay, "HERALD_LOG_LENGTH=80")
+		old := gatewaytest.Launch(t, r.Build(t, "cmd/gateway"), env...)
+		today := gatewaytest.Launch(t, gatewaytest.Build(t), env...)
+		old.AwaitReady()
+		today.AwaitReady()
+
+		ana := "Authorization: Bearer " + gatewaytest.UserToken("ana")
+		rng := rand.New(rand.NewPCG(1, 0))
+		anyNode := func() *gatewaytest.Gateway { return []*gatewaytest.Gateway{old, today, today}[rng.IntN(3)] }
+
+		do := func(g *gatewaytest.Gateway, method, path, body, header string) (response struct{ ID, Unread int64 }) {
+			a := g.Do(method, path, body, header)
+			if a.Status >= 300 && a.Status != http.StatusNotFound {
+				t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
+			}
+			_ = json.Unmarshal([]byte(a.Body), &response) // some have no body
+
+			return response
+		}
+
+		var ids []int64
+		for step := range 300 {
+			more := []string{"", "", "", `"collapseKey":"k",`, `"group":{"key":"g"},`}[rng.IntN(5)]
+			body := fmt.Sprintf(`{"userId":"ana","kind":"k%d","workspace":"w%d",%s"message":{}}`, rng.IntN(3), rng.IntN(2), more)
+			ids = append(ids, do(anyNode(), "POST", "/notify", body, key).ID)
+
+			recent := ids[max(0, len(ids)-1-rng.IntN(10))]
+			switch rng.IntN(8) {
+			case 0, 1:
+				change := []string{`"read":true`, `"read":false`, `"archived":true`, `"archived":false`}[rng.IntN(4)]
+				do(anyNode(), "POST", "/inbox/state", fmt.Sprintf(`{"ids":[%d],%s}`, recent, change), ana)
+			case 2:
+				do(anyNode(), "DELETE", fmt.Sprintf("/users/ana/notifications/%d?only=event", recent), "", key)
+			case 3, 4, 5:
+				marked := do(today, "POST", "/inbox/state", fmt.Sprintf(`{"ids":[%d],"read":true}`, ids[len(ids)-1]), ana)
+				if want := do(old, "GET", "/inbox/counts", "", ana); marked.Unread != want.Unread {
+					t.Fatalf("step %d: a mark leaves %d unread, want %d", step, marked.Unread, want.Unread)
+				}
+			}
+
+			got, want := today.Do("GET", "/inbox/counts", "", ana), old.Do("GET", "/inbox/counts", "", ana)
+			if got.Body != want.Body {
+				t.Fatalf("step %d: the counts are %s, want %s", step, got.Body, want.Body)
+			}
+		}
+	})
+}
