@@ -48,6 +48,7 @@ var breaks = []deliberateBreak{
 	{release: "0.13.0", step: "Update clients that are older than 0.13.0"},
 	{release: "0.13.0", step: `Expect the preferences panel to open on "Everywhere"`},
 	{release: "0.13.0", step: "Raise nginx's limits, and copy its file again"},
+	{release: "0.13.0", step: "Retry large requests with an idempotency key"},
 	{release: "0.13.0", step: "Save calendar files as UTF-8"},
 	{release: "0.13.0", step: "Copy the email templates that you lack"},
 	{release: "0.13.0", step: "Read `kind` from scheduled notifications", excuses: `scheduled(\[\]\.type\b|\[\d+\] > type is missing)`},
