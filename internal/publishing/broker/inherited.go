@@ -1,10 +1,12 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"herald/internal/redis/redisx"
@@ -45,9 +47,10 @@ func (r record) split(userIDs []string) (map[string]record, error) {
 		return map[string]record{userIDs[0]: r}, nil
 	}
 
-	words := strings.Fields(r[answerField]) // one ignored word, and then two words for each draft
-	done := len(words) / 2                  // fewer than all if the request has stopped partway (pieces.go)
-	if len(words)%2 == 0 || done == 0 || done > len(userIDs) {
+	words := strings.Fields(r[answerField])         // one ignored word, and then two words for each draft
+	done := len(words) / 2                          // fewer than all if the request has stopped partway (pieces.go)
+	total := cmp.Or(r["total"], strconv.Itoa(done)) // a record without a total is finished
+	if len(words)%2 == 0 || done == 0 || done > len(userIDs) || total != strconv.Itoa(len(userIDs)) {
 		return nil, fmt.Errorf("%w %.200q", errReply, r[answerField])
 	}
 

@@ -1,9 +1,12 @@
 -- Publishes the notifications of one piece of a request (pieces.go), all or none. All are stored before any is
--- announced, so what is announced can be read. offset is the number of the request's notifications before them.
+-- announced, so what is announced can be read. offset is the number of the request's notifications before them,
+-- and total the number of all its notifications.
 --
 -- A tail of '' is that of the row before. With an idempotency key, the first row has its record, which lives
 -- for recordLife ms, and print is the fingerprint of the request. Each piece appends its results to the record.
--- If the record already goes beyond offset, the script only replays it.
+-- If the record already goes beyond offset, the script only replays it. A request of several pieces also stores its
+-- total there, and a record without one is finished. The totals must agree, because the fingerprint covers a batch's
+-- invalid items too, and a retry can find other items invalid.
 --
 -- Returns the lines of start.lua, with one for the request: the result of each row as announce returns
 -- it, and a word with each row's '1' or '0'. It may also be FAILED, DENIED, or a line of record.lua.
@@ -13,7 +16,7 @@
 --#defer undo undo.lua
 --#settings LIMITED DENIED
 --#keys record?
---#args print recordLife offset:number
+--#args print recordLife offset:number total:number
 
 local rows = {}
 for i = 1, rowCount do
@@ -41,13 +44,18 @@ end
 local function publishAll(record)
   local earlierResults, earlierOnline = '', ''
   if record and redis.call('EXISTS', record) == 1 then
-    local line, isReplay = readRecord(record, print)
+    local line, isReplay, recordTotal = readRecord(record, print)
     if not isReplay then
       return line
     end
 
     earlierResults, earlierOnline = string.match(line, '^%S+ %S+ (.* )(%S*)$')
-    if #earlierOnline > offset or earlierOnline == '' then -- a record of release 0.1.0 lacks that word, and is complete
+    local _, words = string.gsub(earlierResults, ' ', '')
+    local done = words / 2
+    if (recordTotal or done) ~= total then
+      error('an earlier attempt of this request had another number of notifications', 0)
+    end
+    if done > offset then
       redis.call('PEXPIRE', record, longerLife(record, recordLife)) -- a write for WAIT, as in each.lua
       return line
     end
@@ -62,8 +70,12 @@ local function publishAll(record)
     results[i], online[i] = announce(n, entries[i], othersStored)
   end
   results, online = table.concat(results, ' '), table.concat(online)
-  if record then
-    writeRecord(record, print, earlierResults .. results, earlierOnline .. online, recordLife)
+  if record and rowCount < total then
+    -- The next piece needs the record, even if this one has stored nothing. A full Redis accepts it after any write.
+    redis.pcall('HDEL', record, '')
+    writeRecord(record, print, earlierResults .. results, earlierOnline .. online, recordLife, 'total', total)
+  elseif record then
+    writeRecord(record, print, results, online, recordLife)
   end
   return results .. ' ' .. online
 end

@@ -263,3 +263,86 @@ func TestSingleNotificationsShareACallOnlyWhileItHasRoom(t *testing.T) {
 		t.Errorf("a full batch takes %d calls, and %d with groups", plain, grouped)
 	}
 }
+
+// The fingerprint covers a batch's body, but the drafts are only its valid items, which can differ between attempts.
+func TestRetryWithAnotherNumberOfDraftsStoresNothing(t *testing.T) {
+	t.Parallel()
+
+	rdb := client(t, redistest.StartAlone(t).Addr)
+	b := New(rdb, Options{Budget: patience})
+	all := append([]notify.Draft{draft("a", `1`)}, largeRequest()...)
+	piece := maxCommands / estimateCommands(&all[0])
+
+	for name, c := range map[string]struct {
+		first, retry []notify.Draft
+		stops        bool
+	}{
+		"one became two":                  {first: all[1:2], retry: all[:2]},
+		"two became three":                {first: all[1:3], retry: all[:3]},
+		"one piece became several":        {first: all[1 : 1+piece], retry: all},
+		"a finished request grew":         {first: all[1:], retry: all},
+		"a stopped request grew":          {first: all[1:], retry: all, stops: true},
+		"a stopped request shrank":        {first: all, retry: all[1:], stops: true},
+		"it shrank to what was published": {first: all, retry: all[1 : 1+2*piece], stops: true},
+	} {
+		idem := Idempotency{Client: "c", Key: name, Print: "p"}
+		if c.stops {
+			stopPartway(t, b, c.first, idem)
+		} else if _, _, err := b.Publish(t.Context(), c.first, idem); err != nil {
+			t.Fatal(err)
+		}
+		before := b.Published()
+
+		_, _, err := b.Publish(t.Context(), c.retry, idem)
+		if !errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, redisx.ErrUnconfirmed) || b.Published() != before {
+			t.Errorf("%s: the retry published %d, and returned %v", name, b.Published()-before, err)
+		}
+
+		inherited := record(rdb.HGetAll(t.Context(), b.idempotencyKey(idem)).Val())
+		_, err = inherited.split((&Job{Drafts: c.retry}).userIDs())
+		if err == nil {
+			t.Errorf("%s: a Cluster would adopt the record", name)
+		}
+	}
+}
+
+func TestRecordOfOnePieceHasNoTotal(t *testing.T) {
+	t.Parallel()
+
+	b := New(client(t, redistest.StartAlone(t).Addr), Options{Budget: patience})
+	idem := Idempotency{Client: "c", Key: "k", Print: "p"}
+
+	_, _, err := b.Publish(t.Context(), largeRequest()[:2], idem)
+	fields := b.rdb.HKeys(t.Context(), b.idempotencyKey(idem)).Val()
+	slices.Sort(fields)
+
+	if err != nil || !slices.Equal(fields, []string{"answer", "online", "print"}) {
+		t.Errorf("the record has %v; %v", fields, err)
+	}
+}
+
+func TestFullRedisRecordsAPieceThatIsSkipped(t *testing.T) {
+	t.Parallel()
+
+	rdb := client(t, redistest.StartAlone(t).Addr)
+	b := New(rdb, Options{Budget: patience})
+	redistest.SetMaxMemory(t, rdb, 1)
+
+	drafts := largeRequest()
+	for i := range drafts {
+		drafts[i].Skip = notify.SkipMuted
+	}
+
+	_, _, err := b.Publish(t.Context(), drafts, Idempotency{Client: "c", Key: "all skipped"})
+	if err != nil {
+		t.Errorf("a request that stores nothing returned %v", err)
+	}
+
+	drafts[len(drafts)-1].Skip = 0
+	for range 2 {
+		_, _, err = b.Publish(t.Context(), drafts, Idempotency{Client: "c", Key: "one wanted"})
+		if !redisx.Full(err) {
+			t.Errorf("a request that needs memory returned %v", err)
+		}
+	}
+}

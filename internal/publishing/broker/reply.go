@@ -65,7 +65,8 @@ func (c *call) readLines(lines string) error {
 	return nil
 }
 
-// coverReplay gives a piece a receipt for each result, if its line is a replay of the idempotency record.
+// coverReplay gives a piece a receipt for each result, if its line is a replay of the idempotency record. many.lua
+// replays only a record whose total is that of the request, so fewer results mean that the request has stopped partway.
 func (r *request) coverReplay(line string) {
 	if r.allReceipts == nil || !strings.HasPrefix(line, verdictReplay) {
 		return

@@ -26,6 +26,8 @@ func (c *call) Value(name string) string {
 		return c.requests[0].print
 	case "offset":
 		return strconv.Itoa(c.requests[0].offset)
+	case "total":
+		return strconv.Itoa(max(len(c.requests[0].allReceipts), len(c.requests[0].drafts)))
 	case "recordLife":
 		if c.requests[0].commits {
 			return milliseconds(c.b.o.commitLife())
