@@ -114,11 +114,14 @@ func (p *Publisher) Publish(ctx context.Context, client string, r *Request) (Out
 }
 
 // finish records how a request has ended. With a limit in memory, a request that Redis could not take costs
-// nothing, or the retries during an outage would use up the limit.
+// nothing, or the retries during an outage would use up the limit. A request that has stopped partway
+// keeps its whole cost.
 func (p *Publisher) finish(client string, r *Request, out Outcome, err error) {
+	_, stoppedPartway := errors.AsType[*broker.IncompleteError](err)
+
 	if err == nil {
 		p.Limit.CountFailedOpen(out.Decision)
-	} else if errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, redisx.ErrOverloaded) {
+	} else if !stoppedPartway && (errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, redisx.ErrOverloaded)) {
 		p.Limit.Refund(client, out.Decision)
 	} else if errors.Is(err, ErrDenied) {
 		p.denials.record(client, out, err)
@@ -349,9 +352,10 @@ func (p *Publisher) runKeyed(ctx context.Context, r *Request, work func(context.
 // schedule schedules what is for later and publishes the rest. Preferences apply when a
 // notification is delivered, so the scheduled ones are marked when they are due.
 //
-// Neither half may take effect without the other. So the later half is first stored as
-// pending, under a commit key that the publish of the other half creates in the step
-// that announces it. A pending entry is delivered only if its commit key exists:
+// The later half takes effect, as a whole, when the first piece of the other half is stored,
+// even if that half then stops partway (broker.IncompleteError). So the later half is first
+// stored as pending, under a commit key that the first piece creates in the step that
+// announces it. A pending entry is delivered only if its commit key exists:
 //   - Redis or this node fails before the publish: the key never exists, and the worker of
 //     any node removes the entries.
 //   - They fail after the publish: the key exists, and the worker keeps the entries.

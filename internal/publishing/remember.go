@@ -5,6 +5,7 @@ import (
 
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
+	"herald/internal/publishing/broker"
 	"herald/internal/redis/redisx"
 )
 
@@ -16,6 +17,11 @@ const mostRemembered = 100
 
 // rememberFailure notes that a request's recipients get nothing, because it failed.
 func (p *Publisher) rememberFailure(client string, r *Request, err error) {
+	missed := r.drafts
+	if stopped, ok := errors.AsType[*broker.IncompleteError](err); ok {
+		missed, err = r.missedBy(stopped), stopped.Cause
+	}
+
 	e := history.Event{Ref: client}
 	switch {
 	case err == nil, errors.Is(err, redisx.ErrUnconfirmed): // it was stored
@@ -31,10 +37,21 @@ func (p *Publisher) rememberFailure(client string, r *Request, err error) {
 	default:
 		return
 	}
-	for i := range r.drafts[:min(len(r.drafts), mostRemembered)] {
-		e.UserID = r.drafts[i].UserID
-		p.History.Add(e.Labelled(r.drafts[i].Labels()))
+	for i := range missed[:min(len(missed), mostRemembered)] {
+		e.UserID = missed[i].UserID
+		p.History.Add(e.Labelled(missed[i].Labels()))
 	}
+}
+
+// missedBy returns the drafts that were not published when the request stopped partway. It returns none if the error
+// counts only one user's drafts among several, as on a Redis Cluster.
+func (r *Request) missedBy(stopped *broker.IncompleteError) []notify.Draft {
+	_, now := r.split() // the scheduled drafts have taken effect with the first piece
+	if len(now) != stopped.Total {
+		return nil
+	}
+
+	return now[stopped.Done:]
 }
 
 // rememberUnwanted notes what recipients did not want, or not at this hour, by HERALD_RECIPIENTS_URL.
