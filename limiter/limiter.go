@@ -196,7 +196,10 @@ func (l *Limiter) Lua() string {
 	if l.limit.Off() || l.memory != nil {
 		return ""
 	}
-	return admitScript.With(l.limit.settings()).Text
+	settings := l.limit.settings()
+	settings["TIMED"] = true
+
+	return admitScript.With(settings).Text
 }
 
 // Key returns the subject's key, the first argument of admit. It is "" if nothing is limited.

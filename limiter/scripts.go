@@ -21,5 +21,5 @@ var (
 )
 
 func (l Limit) settings() redisx.Settings {
-	return redisx.Settings{"LIMIT": l.N, "WINDOW": l.Per.Microseconds(), "BLOCKS": false}
+	return redisx.Settings{"LIMIT": l.N, "WINDOW": l.Per.Microseconds(), "BLOCKS": false, "TIMED": false}
 }

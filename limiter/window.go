@@ -12,7 +12,7 @@ import (
 )
 
 // windowKey: zset of one subject's admissions; score is the time in µs by Redis's clock,
-// member is <sum>:<cost>[:<skew>] as window.lua says, or the ledger of ledger.lua. Lives for one
+// member is <sum>:<cost>[:<skew>][@<score>] as window.lua says, or the ledger of ledger.lua. Lives for one
 // window after the newest entry, with a ledger for a block's life longer.
 func windowKey(scope, subject string) string {
 	return "ratelimit:" + scope + ":" + redisx.Escape(subject)

@@ -6,12 +6,14 @@
 --
 -- The zset has one entry for each run that admitted something:
 --   score   when, in µs
---   member  <sum>:<cost>[:<skew>]
+--   member  <sum>:<cost>[:<skew>][@<score>]
 --   sum     all cost ever admitted under this key, this entry included; 16 digits, so that entries
 --           of one microsecond sort in their order. Starts again at 1e15, far above any limit, but
 --           never between two entries of one microsecond
 --   cost    what this run admitted: its costs together
 --   skew    µs that the clock had stepped back by then, if it ever did
+--   score   repeated with TIMED, so that lookups need not ask for scores. Before version 7.2, Redis
+--           takes as long to format one as to find it. An entry without it costs a further command
 -- What the window holds is the difference between two sums: its newest entry's, and its oldest's
 -- before that one's own cost. No total is stored, so none can disagree with the entries, and the entry
 -- whose leaving makes room for a cost is found by bisection. Whatever the limit, a run reads a few
@@ -32,26 +34,30 @@
 -- Functions here are few, because Redis creates them anew in each run. tonumber parses a string twice where
 -- + 0 does so once.
 
+--#settings TIMED
+
 -- Returns when the entry was made that ZRANGE or ZRANGEBYSCORE has found, its sum, cost and skew; nil
--- if there is none.
-local function parse(e)
+-- if there is none. Without scores in the reply it needs the key.
+local function parse(e, key)
   local member = e[1]
   if not member then return nil end
-  local sum, cost, skew = string.match(member, '^0*(%d+):(%d+):?(%d*)') -- the embedded Redis reads 010 + 0 as octal
-  return e[2] + 0, sum + 0, cost + 0, skew ~= '' and skew + 0 or 0
+  local sum, cost, skew, at = string.match(member, '^0*(%d+):(%d+):?(%d*)@?(%d*)') -- the embedded Redis reads 010 + 0 as octal
+  at = e[2] or at ~= '' and at or redis.call('ZSCORE', key, member)
+  return at + 0, sum + 0, cost + 0, skew ~= '' and skew + 0 or 0
 end
 
 local function add(key, window, at, sum, cost, skew)
   local member = string.format(skew > 0 and '%016d:%d:%d' or '%016d:%d', sum, cost, skew)
-  redis.call('ZADD', key, string.format('%d', at), member)
+  local score = string.format('%d', at)
+  redis.call('ZADD', key, score, TIMED and member .. '@' .. score or member)
   redis.call('PEXPIRE', key, string.format('%d', window / 1000))
 end
 
 -- Returns the window at Redis's clock: now, its time; held, the cost that it holds; and unless it is
 -- empty, at and sum of its newest entry, and oldest, oldestSum and oldestCost of its oldest.
 local function open(key, window, clock)
-  local e = redis.call('ZRANGE', key, '-1', '-1', 'WITHSCORES')
-  local at, sum, cost, skew = parse(e)
+  local e = TIMED and redis.call('ZRANGE', key, '-1', '-1') or redis.call('ZRANGE', key, '-1', '-1', 'WITHSCORES')
+  local at, sum, cost, skew = parse(e, key)
   if at and clock + skew < at then
     skew = at - clock
     add(key, window, at, sum, cost, skew)
@@ -65,7 +71,10 @@ local function open(key, window, clock)
     return { now = clock, skew = 0, held = 0 }
   end
   local now = clock + skew
-  local oldest, oldestSum, oldestCost = parse(redis.call('ZRANGEBYSCORE', key, string.format('(%d', now - window), '+inf', 'WITHSCORES', 'LIMIT', '0', '1'))
+  local start = string.format('(%d', now - window)
+  e = TIMED and redis.call('ZRANGEBYSCORE', key, start, '+inf', 'LIMIT', '0', '1')
+    or redis.call('ZRANGEBYSCORE', key, start, '+inf', 'WITHSCORES', 'LIMIT', '0', '1')
+  local oldest, oldestSum, oldestCost = parse(e, key)
   return {
     now = now, skew = skew, held = (sum - oldestSum) % 1e15 + oldestCost, at = at, sum = sum,
     oldest = oldest, oldestSum = oldestSum, oldestCost = oldestCost,
