@@ -1,7 +1,7 @@
 -- Appends to a user's log. ttl is in ms. For noBell see inbox/emailonly.go.
 
 --#include start.lua inbox/entry.lua
---#defer removeEntry undo.lua
+--#defer removeEntry removeentry.lua
 --#defer renew upkeep.lua
 --#defer checkLength length.lua
 --#include expiring.lua if TTLS

@@ -133,8 +133,8 @@ func (a *assembly) directive(s *source, words []string) {
 // deferredStart and deferredEnd enclose a deferred file. They define a stand-in, which runs the file and then replaces
 // itself with the file's function of the same name.
 const (
-	deferredStart = "local function %s(...)\nlocal loaded\ndo\n"
-	deferredEnd   = "loaded = %[1]s\nend\n%[1]s = loaded\nreturn loaded(...)\nend\n"
+	deferredStart = "local function %s(...) local loaded do\n"
+	deferredEnd   = "loaded = %[1]s end %[1]s = loaded return loaded(...) end\n"
 )
 
 // includeDeferred appends a file that runs only when one of its functions is first called. words are that function's
