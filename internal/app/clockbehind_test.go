@@ -112,6 +112,8 @@ func (s *clockSite) writeEverything(round string) {
 	s.publish(`"everyone":true,` + message("announced"))
 	awaitOccurrences(t, g, "/users/ana/inbox?limit=100", round+" announced", 1)
 
+	filler := `{"userId":"ana","message":"filler"}` // an index is stored once it lacks 32 notifications
+	succeed(t, g, "POST", "/notify/batch", `{"notifications":[`+strings.Repeat(filler+",", 31)+filler+`]}`)
 	s.asAna("GET", "/inbox?kind=noise", "")
 	s.asAna("POST", "/inbox/state", `{"read":true,"ids":[`+edited+`]}`)
 	s.asAna("POST", "/inbox/seen", `{"upTo":`+plain+`}`)

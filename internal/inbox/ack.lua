@@ -26,7 +26,10 @@ return runEach(function(op)
     local from, upTo = position + 0, op.upTo + 0
     if upTo > from and from + delay >= now - now % ACK_SLACK then
       local text = string.format('%s %d %d;', op.upTo, upTo - from, now - upTo) .. steps
-      if redis.pcall('HSET', op.acks, op.device, string.sub(text, 1, STEP_BYTES)) == 0 then
+      if #text > STEP_BYTES then
+        text = string.sub(text, 1, STEP_BYTES)
+      end
+      if redis.pcall('HSET', op.acks, op.device, text) == 0 then
         return op.upTo
       end
     end

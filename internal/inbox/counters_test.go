@@ -1,9 +1,11 @@
 package inbox_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -125,7 +127,9 @@ func TestCountersChangeNoResult(t *testing.T) {
 			rng, now := rand.New(rand.NewPCG(uint64(seed), 0)), time.Now()
 
 			for step := range 160 {
-				stepSeed, reads, counts := rng.Uint64(), rng.IntN(4) > 0, rng.IntN(2) == 0
+				stepSeed := rng.Uint64()
+				reads := rng.IntN(4) > 0
+				counts := rng.IntN(2) == 0
 				pause := []time.Duration{0, time.Second, time.Minute, 10 * time.Minute}[rng.IntN(4)]
 				now = now.Add(pause + time.Second)
 
@@ -150,5 +154,60 @@ func TestCountersChangeNoResult(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// One expiry removes a mark and the other adds one, so the number of marks stays the same.
+func TestCountersNoticeExpiriesOnBothSidesOfTheReadPosition(t *testing.T) {
+	t.Parallel()
+
+	c, ctx := newCountedInbox(t, 100, true), t.Context()
+	now := time.Now()
+	add := func(ttl time.Duration) notify.ID {
+		now = now.Add(time.Second)
+		c.server.SetTime(now)
+
+		d := draft("u", `1`)
+		d.TTL = ttl
+		c.ids = append(c.ids, publish(t, c.node, d)[0].ID)
+
+		return c.ids[len(c.ids)-1]
+	}
+
+	first := add(time.Minute)
+	mark(t, c.node, "u", c.ids, new(true), nil)
+	_, errRead := c.readUpTo(ctx, "u", "phone", first)
+	_, errSeen := c.seenUpTo(ctx, "u", add(time.Minute))
+
+	now = now.Add(time.Hour)
+	c.server.SetTime(now)
+	_, errState := c.State(ctx, "u")
+
+	marks := notify.MarkRequest{IDs: []notify.ID{add(0)}, Read: new(true)}
+	s, err := c.Apply(ctx, inbox.Change{UserID: "u", Device: "phone", Kind: inbox.MarkEach, Marks: marks, OnlyCounts: true})
+	if err := errors.Join(errRead, errSeen, errState, err); err != nil || s.Unread != 0 {
+		t.Errorf("%+v, %v; want nothing unread", s, err)
+	}
+}
+
+func TestABadgeLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
+
+	c, ctx := newCountedInbox(t, 100, true), t.Context()
+	publish(t, c.node, inWorkspace("acme", 2)...)
+	wantWorkspaces(t, c.node, map[string]int{"acme": 2})
+
+	if _, err := c.readUpTo(ctx, "u", "phone", notify.MaxID); err != nil {
+		t.Fatal(err)
+	}
+	wantWorkspaces(t, c.node, map[string]int{})
+	if stored := c.rdb.HGet(ctx, stateKey("u"), "sources1").Val(); strings.Contains(stored, "acme") {
+		t.Errorf("nothing is unread, but the state has %q", stored)
+	}
+
+	c.rdb.Del(ctx, stateKey("u"))
+	wantWorkspaces(t, c.node, map[string]int{"acme": 2})
+	if c.rdb.Exists(ctx, stateKey("u")).Val() == 1 {
+		t.Error("a lost state was created again, without an expiry")
 	}
 }

@@ -7,8 +7,18 @@
 local box = openInbox(rowAt(1))
 tidy(box)
 
+-- Stores the lines for all notifications so far. It must not create a lost state, which would have no expiry.
+local function store(lines)
+  if STORES_COUNTS and #lines <= SOURCES_BYTES and redis.call('EXISTS', box.state) == 1 then
+    redis.pcall('HSET', box.state, SOURCES_FIELD, digits(box.changed) .. SOURCES_MARK .. digits(box.last) .. '\n' .. lines)
+  end
+end
+
 local unread = counts(box)
 if unread == 0 then
+  if box.sources and string.find(box.sources, '\t', 1, true) then
+    store('')
+  end
   return { '' }
 end
 
@@ -60,7 +70,7 @@ elseif sum ~= unread then
   return {}
 end
 
-if STORES_COUNTS and upTo < box.last and #lines <= SOURCES_BYTES then
-  redis.pcall('HSET', box.state, SOURCES_FIELD, digits(box.changed) .. SOURCES_MARK .. digits(box.last) .. '\n' .. lines)
+if upTo < box.last then
+  store(lines)
 end
 return { lines }

@@ -46,10 +46,14 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, oldest
 
 // readForIndex returns some entries from an ID on. Their frames may end before the message.
 func (b *Boxes) readForIndex(ctx context.Context, userID string, from notify.ID) ([]entry, error) {
-	size := b.reads.frameSize(userID)
-	if size <= largeFrame {
-		t := &trip{bytes: indexStep * size}
-		t.addRange(ctx, "xrange", b.keys.Log(userID), int64(from), "+", "count", indexStep)
+	size, count := b.reads.frameSize(userID), indexStep
+	if size == unknownFrame {
+		count = 2 // only to learn the size
+	}
+
+	if size <= largeFrame || size == unknownFrame {
+		t := &trip{bytes: count * size}
+		t.addRange(ctx, "xrange", b.keys.Log(userID), int64(from), "+", "count", count)
 
 		entries, err := b.read(ctx, userID, t)
 		b.reads.learn(userID, entries)

@@ -15,8 +15,8 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// index has what filters and counts need to know of a user's log, in a few bytes for each entry. Readers extend it
-// when they need it, so publishing pays nothing for it, and older releases need not maintain it. It has
+// index has what filters and counts need to know of a user's log, in a few bytes for each entry. Readers and scans
+// extend it when they need it, so the publish script pays nothing for it, and older releases need not maintain it. It has
 // only what the log's entries say, which never changes, so any stored copy is valid. It may list removed entries.
 type index struct {
 	upTo    notify.ID // it has every entry up to this id

@@ -5,10 +5,10 @@
 --   <workspace>\t<kind>\t<number>\n  for each source whose number is not 0
 --
 -- A number may be too high, but is never too low. So all are exact if their sum is the unread count, and counts.lua
--- uses them only then. Expiry and trimming therefore need no code here, and `uncount` only saves a recount.
+-- uses them only then. So a change that lowers a count may leave the numbers alone, at the price of a recount.
 --
--- The stamp has the state's field `changed`, and the retention. A script that sets `changed` without storeChange, as
--- those of older releases do, thereby makes the field invalid.
+-- The stamp has the state's field `changed`, and the retention. A script that sets `changed` without storeChange
+-- thereby makes the field invalid. Older releases do that, and so do rare changes such as an import.
 
 --#include clock.lua digits.lua entry.lua frame.lua
 --#settings SHOWN RELABELED WIDTH

@@ -33,7 +33,7 @@ type Rehearsal struct {
 
 // trial has each command that the gateway uses on keys, in an order in which all succeed (redisx.Try).
 var trial = strings.Split(strings.NewReplacer("\n", "", "\t", "").Replace(`
-	time;set KEY 1;get KEY;mget KEY;getex KEY;getrange KEY 0 0;strlen KEY;type KEY;exists KEY;rename KEY KEY;
+	time;set KEY 1;get KEY;mget KEY;getex KEY;getrange KEY 0 0;setrange KEY 0 1;strlen KEY;type KEY;exists KEY;rename KEY KEY;
 	expire KEY 60;pexpireat KEY 99999999999999;pexpire KEY 60000;pttl KEY;unlink KEY;
 	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hscan KEY 0;hstrlen KEY f;hdel KEY f;del KEY;
 	rpush KEY a b c d;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
