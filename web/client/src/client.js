@@ -221,7 +221,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
    *   has no workspace.
    */
-  mute(about, options) { return this.#setMute('PUT', about, options); }
+  async mute(about, options) { await this.#setMute('PUT', about, options); }
 
   /**
    * Unmutes a resource, so that the user gets notifications about it again.
@@ -230,7 +230,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options] `workspace` is the resource's workspace. Leave it out only if the resource
    *   has no workspace.
    */
-  unmute(about, options) { return this.#setMute('DELETE', about, options); }
+  async unmute(about, options) { await this.#setMute('DELETE', about, options); }
 
   /**
    * Fetches one page of the resources that the user has muted, newest first. It resolves to `{mutes, next}`, where
@@ -252,16 +252,19 @@ export class Client extends Emitter {
    * @param {string|number} about
    * @param {{workspace?: string}} [options]
    */
-  async #setMute(method, about, {workspace} = {}) {
+  #setMute(method, about, {workspace} = {}) {
     const tab = this.#tab;
     const {logins} = tab.api;
-    const state = await tab.api.ask('inbox/mutes', {about, workspace: workspace || []}, undefined, method);
-    if (logins !== tab.api.logins) return;
 
-    // Only the tab that has the connection takes it.
-    const caused = {type: 'mute', ...state};
-    tab.connection.supply(caused);
-    tab.tabGroup?.channel.post({caused});
+    // No await, which TypeScript fails to convert to ES5 in this class's private methods.
+    return tab.api.ask('inbox/mutes', {about, workspace: workspace || []}, undefined, method).then((state) => {
+      if (logins !== tab.api.logins) return;
+
+      // Only the tab that has the connection takes it.
+      const caused = {type: 'mute', ...state};
+      tab.connection.supply(caused);
+      tab.tabGroup?.channel.post({caused});
+    });
   }
 
   /**
