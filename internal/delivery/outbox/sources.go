@@ -35,6 +35,7 @@ const (
 type rotation struct {
 	claims     int
 	lastSource string // its score in the index; "" before the first turn
+	behind     bool   // the last claim got as many queues as it asked for, so more may be due
 }
 
 // competition caches whether the outbox has items of several sources.
@@ -52,12 +53,15 @@ func sourceScore(source string) string {
 }
 
 // lease claims up to limit of a shard's due queues.
-func (b *Outbox) lease(ctx context.Context, shard, limit int) (due.Leases, error) {
+func (b *Outbox) lease(ctx context.Context, shard, limit int) (leases due.Leases, _ error) {
 	r := &b.rotations[shard]
 	r.claims++
 
+	defer func() { r.behind = len(leases.Members) == limit }()
+
 	length := b.o.Lease.Milliseconds()
-	if !b.runner.Contended() || r.claims%plainClaimEvery == 0 {
+	waiting := r.behind || b.runner.Contended()
+	if !waiting || r.claims%plainClaimEvery == 0 {
 		return due.ParseLeases(claimScript.Run(ctx, b.rdb, []string{b.dueKey(shard)}, length, limit).StringSlice())
 	}
 

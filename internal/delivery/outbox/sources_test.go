@@ -62,6 +62,31 @@ func placeOf(r *receiver, id string) int {
 	return slices.IndexFunc(r.attempts(), func(it Item) bool { return it.ID == id })
 }
 
+// On a busy node the claims can be slower than the receiver, so that the slots are never all taken.
+func TestSourcesTakeTurnsWhileSlotsAreFree(t *testing.T) {
+	t.Parallel()
+
+	b := New(client(t, redistest.Start(t).Addr), "test", new(receiver).Send, Options{Budget: patience, Lease: patience})
+	users := usersOfOneShard(41)
+	for _, user := range users[:40] {
+		addFrom(t, b, "acme", user, "flood")
+	}
+	addFrom(t, b, "beta", users[40], "invoice")
+
+	var claimed []string
+	for range 2 {
+		leases, err := b.lease(t.Context(), 0, 4)
+		if err != nil {
+			t.Fatal(err)
+		}
+		claimed = append(claimed, leases.Members...)
+	}
+
+	if !slices.Contains(claimed, users[40]) {
+		t.Errorf("two claims took %q, without Beta's user", claimed)
+	}
+}
+
 func TestASourceDoesNotWaitForAnothersBacklog(t *testing.T) {
 	t.Parallel()
 
