@@ -128,7 +128,7 @@ func (j *judge) judgeHeldEmails() {
 			if j.window(o.notice, "email") == j.window(e.notice, "email") {
 				j.judgeHeldTogether(e, o)
 			} else {
-				j.judgeOtherWorkspace(e, o)
+				j.judgeOtherWorkspace(e, o, held)
 			}
 		}
 	}
@@ -230,7 +230,7 @@ func (j *judge) judgeHeldTogether(e, o heldEmail) {
 
 // judgeOtherWorkspace checks that a summary releases all that a pause holds. Since o has another workspace than e, it
 // gets another email.
-func (j *judge) judgeOtherWorkspace(e, o heldEmail) {
+func (j *judge) judgeOtherWorkspace(e, o heldEmail, held []heldEmail) {
 	m := j.Messages[e.index]
 	sending := span{m.At, j.settledAfter(m.At)}
 	waiting := span{earlier(e.since.From, o.since.From), sending.To}
@@ -242,6 +242,16 @@ func (j *judge) judgeOtherWorkspace(e, o heldEmail) {
 	// A summary that waits for quiet hours may have been written before o was held.
 	if j.quiet(e.user, span{o.since.From, sending.To}) != no {
 		return
+	}
+
+	// A workspace whose own summary is due within five seconds waits for that.
+	for _, other := range held {
+		sameEmail := other.user == o.user && j.window(other.notice, "email") == j.window(o.notice, "email")
+		due := span{other.born.From.Add(j.summaryEvery()), other.born.To.Add(j.summaryEvery())}
+
+		if sameEmail && due.overlaps(span{m.At, m.At.Add(5 * time.Second)}) {
+			sending.To = later(sending.To, j.doneBy(due.To))
+		}
 	}
 
 	mayMeetLimit := j.floodLimited(o.notice, "email") && (o.hasFiles() || o.mustBeComplete())
