@@ -118,8 +118,9 @@ func TestABadgeCostsTheSameInALargerInbox(t *testing.T) {
 					commands[i] = redistest.CommandsDuring(t, c.client, measure)
 				}
 
+				t.Logf("%d kinds, %s after %s: %v bytes and %v commands for 100 and 1,000 items", kinds, what, name, bytes, commands)
 				if 2*bytes[1] > 3*bytes[0] || 2*commands[1] > 3*commands[0] {
-					t.Errorf("%d kinds, %s after %s: %v bytes and %v commands for 100 and 1,000 items", kinds, what, name, bytes, commands)
+					t.Errorf("%d kinds, %s after %s: it costs over half as much again for 1,000 items", kinds, what, name)
 				}
 			}
 		}
@@ -156,8 +157,11 @@ func TestTheFirstBadgeReadsNoMessages(t *testing.T) {
 	t.Parallel()
 
 	c := newCosts(t, 300, 5, 20_000)
-	if each := c.bytesDuring(c.badge) / 300; each > 1000 {
-		t.Errorf("%d bytes for each item of 20 KB", each)
+
+	each := c.bytesDuring(c.badge) / 300
+	t.Logf("%d bytes for each item of 20 KB", each)
+	if each > 1000 {
+		t.Error("the badge has read the messages")
 	}
 }
 
@@ -165,8 +169,11 @@ func TestAFullInboxOfSeveralKindsIsNotReadAgain(t *testing.T) {
 	t.Parallel()
 
 	c := newCosts(t, 1150, 5, 2000)
-	if each := c.bytesDuring(func() { c.add(200) }) / 200; each > 3*2000 {
-		t.Errorf("%d bytes for each publish of 2 KB", each)
+
+	each := c.bytesDuring(func() { c.add(200) }) / 200
+	t.Logf("%d bytes for each publish of 2 KB", each)
+	if each > 3*2000 {
+		t.Error("trimming has read the older messages")
 	}
 	if n := c.client.XLen(t.Context(), logKey("u")).Val(); n > 1100 {
 		t.Errorf("the log has %d entries", n)
