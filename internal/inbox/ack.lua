@@ -21,6 +21,7 @@ return runEach(function(op)
   local steps = redis.call('HGET', op.acks, op.device) or ''
 
   -- The usual ack continues where the device's last one ended. If that one has renewed the key, it only adds a step.
+  -- It must store the same as recordAck, which TestTheAckShortcutChangesNoResult checks.
   local position, delay = string.match(steps, '^(%d+) %d+ (%-?%d+);')
   if op.after and op.after == position and not op.hidden and not op.unchecked then
     local from, upTo = position + 0, op.upTo + 0

@@ -2,7 +2,10 @@ package inbox_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"reflect"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -88,4 +91,51 @@ func TestPartialAcksAreKeptFrom020(t *testing.T) {
 			t.Errorf("0.2.0 would read %v", full)
 		}
 	})
+}
+
+// Two inboxes get the same acks. Only posted acks can take the shortcut in ack.lua.
+func TestTheAckShortcutChangesNoResult(t *testing.T) {
+	t.Parallel()
+
+	posted := newCountedInbox(t, 100, true)
+	checked := newCountedInbox(t, 100, false)
+	rng := rand.New(rand.NewPCG(1, 0))
+	now := time.Now().Truncate(time.Hour)
+	positions := map[string]notify.ID{}
+
+	for step := range 60 {
+		pause := []time.Duration{time.Second, time.Second, 20 * time.Second, 2 * time.Minute}[rng.IntN(4)]
+		now = now.Add(pause)
+		device := []string{"phone", "phone", "phone", "laptop"}[rng.IntN(4)]
+		ack := notify.Ack{After: positions[device], Hidden: step == 55}
+
+		for _, c := range []*countedInbox{posted, checked} {
+			c.server.SetTime(now)
+			c.server.FastForward(pause)
+			ack.UpTo = publish(t, c.node, draft("u", `1`))[0].ID
+			c.server.SetTime(now.Add(300 * time.Millisecond))
+		}
+		positions[device] = ack.UpTo
+
+		done := make(chan error, 1)
+		posted.PostAck("u", device, ack, func(err error) { done <- err })
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		if _, err := checked.AcknowledgeRange(t.Context(), "u", device, ack); err != nil {
+			t.Fatal(err)
+		}
+
+		if got, want := posted.storedAcks(t), checked.storedAcks(t); !reflect.DeepEqual(got, want) {
+			t.Fatalf("step %d:\n got %v\nwant %v", step, got, want)
+		}
+	}
+}
+
+func (c *countedInbox) storedAcks(t *testing.T) (stored []any) {
+	for _, key := range []string{c.keys.Acks("u"), c.keys.Ranges("u")} {
+		stored = append(stored, c.rdb.HGetAll(t.Context(), key).Val(), c.server.TTL(key))
+	}
+
+	return stored
 }

@@ -66,10 +66,7 @@ func (b *Boxes) candidates(ctx context.Context, userID, about string) (_ []index
 	}
 
 	for _, stored := range entries {
-		e := describe(stored.frame)
-		e.id = stored.id
-		e.ends = int64(idIn(stored.ends))
-		found = append(found, e)
+		found = append(found, stored.indexed())
 	}
 	slices.SortFunc(found, func(x, y indexEntry) int { return cmp.Compare(x.id, y.id) })
 

@@ -92,7 +92,7 @@ func (c *countedInbox) step(t *testing.T, rng *rand.Rand) {
 	}
 }
 
-// checkCounts compares the counts with those of the listed items.
+// checkCounts lists the unread items, counts them, and compares that with the counts.
 func (c *countedInbox) checkCounts(t *testing.T) {
 	query := inbox.Query{Limit: inbox.MaxPage, Unread: new(true), Archived: new(false)}
 	page, err := c.List(t.Context(), "u", query)

@@ -2,7 +2,7 @@
 -- can tell them. It adds the notifications that were published since the numbers were stored, if those are few.
 
 --#include inbox.lua tidy.lua sources.lua
---#settings GONE INDEX_STEP STORES_COUNTS SOURCES_FIELD SOURCES_MARK SOURCES_BYTES
+--#settings GONE INDEX_STEP STORES_COUNTS SOURCES_FIELD SOURCES_BYTES
 
 local box = openInbox(rowAt(1))
 tidy(box)
@@ -10,7 +10,7 @@ tidy(box)
 -- Stores the lines for all notifications so far. It must not create a lost state, which would have no expiry.
 local function store(lines)
   if STORES_COUNTS and #lines <= SOURCES_BYTES and redis.call('EXISTS', box.state) == 1 then
-    redis.pcall('HSET', box.state, SOURCES_FIELD, digits(box.changed) .. SOURCES_MARK .. digits(box.last) .. '\n' .. lines)
+    redis.pcall('HSET', box.state, SOURCES_FIELD, stamped(digits(box.changed), digits(box.last) .. '\n' .. lines))
   end
 end
 

@@ -32,16 +32,21 @@ func (b *Boxes) extendIndex(ctx context.Context, userID string, x *index, oldest
 		}
 
 		for _, stored := range entries {
-			e := describe(stored.frame)
-			e.id = stored.id
-			e.ends = int64(idIn(stored.ends))
-
-			x.entries = append(x.entries, e)
-			x.upTo = e.id
+			x.entries = append(x.entries, stored.indexed())
+			x.upTo = stored.id
 		}
 	}
 
 	return nil
+}
+
+// indexed returns what an index keeps of a log entry.
+func (e entry) indexed() indexEntry {
+	described := describe(e.frame)
+	described.id = e.id
+	described.ends = int64(idIn(e.ends))
+
+	return described
 }
 
 // readForIndex returns some entries from an ID on. Their frames may end before the message.

@@ -1,5 +1,5 @@
--- Removes several whole items from an inbox, and tells the user's devices. The result is that of recall.lua for each
--- item in turn, but the inbox is tidied and counted once, and its marks are written once.
+-- Removes several whole items from an inbox, and tells the user's devices. It gives the same result as running
+-- recall.lua for each item in turn, but tidies and counts the inbox once, and writes its marks once.
 --
 --   ids  the items' IDs, separated by spaces; none may appear twice
 --
@@ -8,7 +8,7 @@
 -- withBadge (badge.lua) may insert a marker before the values.
 
 --#include reviseeach.lua remove.lua earlier.lua badge.lua
---#settings SHOWN REMOVER WIDTH ITEM_KEYS
+--#settings REMOVER WIDTH ITEM_KEYS
 --#fields ids
 
 -- Removes the items' entries, edits and marks. Deleting comes first, because a full Redis accepts a deletion, and then
@@ -53,15 +53,7 @@ return reviseEach(function(box, op)
     reply[i] = ''
 
     if entry and hasBell(entry) then
-      local read, archived = standing(box, id, markOf(box, id))
-      if not read and not archived and id > now - SHOWN then
-        unread = unread - 1
-        unseen = id > math.max(box.read, box.seen) and unseen - 1 or unseen
-        if box.sources then
-          uncount(box, id, entry)
-        end
-      end
-
+      unread, unseen = countWithout(box, id, entry, markOf(box, id), unread, unseen)
       reply[i] = withoutMessage(edits[i] or entry[2][FRAME])
       items[#items + 1] = { id = id, entry = entry, head = reply[i], counts = tail(box.last, unread, unseen) }
     end

@@ -28,20 +28,26 @@ local function holeOf(box, id, entry, tidied)
   return upTo, member or '-' .. digits(before)
 end
 
+-- Takes a notification that is about to be removed out of the counts, and returns the new unread and unseen counts.
+local function countWithout(box, id, entry, mark, unread, unseen)
+  local read, archived = standing(box, id, mark)
+  if read or archived or id <= now - SHOWN then
+    return unread, unseen
+  end
+
+  if box.sources then
+    uncount(box, id, entry)
+  end
+  return unread - 1, id > box.read and id > box.seen and unseen - 1 or unseen
+end
+
 -- Removes a notification, whose entry is as entryOf returns it. Call tidy before, and see to keepChanges.
 -- by is the id of the one that replaces it, 0 for a recall. box.unedited may say that it has no edit.
 -- Returns the numbers of unread and of unseen notifications that are left. They are derived from the counts
 -- before, which saves surveying the log again; so the box cannot count afterwards.
 local function remove(box, id, entry, by)
   local mark = markOf(box, id)
-  local read, archived = standing(box, id, mark)
-  local unread, unseen = counts(box)
-  if not read and not archived and id > now - SHOWN then
-    unread, unseen = unread - 1, id > box.read and id > box.seen and unseen - 1 or unseen
-    if box.sources then
-      uncount(box, id, entry)
-    end
-  end
+  local unread, unseen = countWithout(box, id, entry, mark, counts(box))
   -- The first write, because a full Redis accepts a deletion, and then all further writes of the script.
   redis.call('XDEL', box.log, entry[1])
   local upTo, hole = holeOf(box, id, entry, by == 0) -- a collapse tidies only the marks

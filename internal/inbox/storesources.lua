@@ -5,13 +5,14 @@
 --   upTo     the newest ID at that time
 --   encoded  the lines
 
---#settings SOURCES_FIELD SOURCES_MARK
+--#include sourcesfield.lua
+--#settings SOURCES_FIELD
 --#keys state
 --#fields since upTo encoded
 
 local op = rowAt(1)
 local last, changed = unpack(redis.call('HMGET', op.state, 'last', 'changed'))
 if last and (changed or '0') == op.since then
-  redis.call('HSET', op.state, SOURCES_FIELD, op.since .. SOURCES_MARK .. op.upTo .. '\n' .. op.encoded)
+  redis.call('HSET', op.state, SOURCES_FIELD, stamped(op.since, op.upTo .. '\n' .. op.encoded))
 end
 return 0
