@@ -142,7 +142,7 @@ func (d *deployment) totals() (c cost) {
 	return c
 }
 
-// measure records an operation's cost, without that of reading the totals.
+// measure records an operation's cost, and leaves out the cost of reading the totals.
 func (d *deployment) measure(operation string, run func()) {
 	earlier := d.totals()
 	before := d.totals()

@@ -34,7 +34,7 @@ type Job struct {
 	receipt [1]Receipt
 }
 
-// request is the drafts of a job that are published in order: all of them, or on a Redis Cluster those of one user.
+// request holds drafts that are published in order: all of a job's drafts, or one user's on a Redis Cluster.
 // A piece of a request (pieces.go) is a request too.
 type request struct {
 	// Static once queued.

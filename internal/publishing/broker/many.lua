@@ -1,6 +1,6 @@
 -- Publishes the notifications of one piece of a request (pieces.go), all or none. All are stored before any is
--- announced, so what is announced can be read. offset is the number of the request's notifications before them,
--- and total the number of all its notifications.
+-- announced, so a client can read every notification that it hears of. offset is the number of the request's
+-- notifications before them, and total the number of all its notifications.
 --
 -- A tail of '' is that of the row before. With an idempotency key, the first row has its record, which lives
 -- for recordLife ms, and print is the fingerprint of the request. Each piece appends its results to the record.

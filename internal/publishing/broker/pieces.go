@@ -54,7 +54,7 @@ func (e *IncompleteError) Unwrap() []error {
 	return []error{redisx.ErrUnavailable, redisx.ErrUnconfirmed}
 }
 
-// publishPieces publishes what is left of the requests. Each round trip has the next piece of every request.
+// publishPieces publishes the requests' remaining drafts. Each round trip has the next piece of every request.
 func (s *shard) publishPieces(ctx context.Context, requests []*request) {
 	for left := slices.Clone(requests); len(left) > 0; {
 		pieces := make([]*request, len(left))
@@ -121,7 +121,7 @@ func (r *request) advance(piece *request) {
 // Foreign reports whether a publish has failed because a user's key holds something of another program.
 func Foreign(err error) bool { return err != nil && strings.Contains(err.Error(), "WRONGTYPE") }
 
-// conclude sets the final result of a request, which differs from that of its last piece if it has stopped partway.
+// conclude sets the final result of a request, which differs from its last piece's result if it has stopped partway.
 func (r *request) conclude() {
 	if r.err == nil || r.done == 0 {
 		return

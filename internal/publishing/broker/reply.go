@@ -66,7 +66,7 @@ func (c *call) readLines(lines string) error {
 }
 
 // coverReplay gives a piece a receipt for each result, if its line is a replay of the idempotency record. many.lua
-// replays only a record whose total is that of the request, so fewer results mean that the request has stopped partway.
+// replays a record only if it has the request's total, so fewer results mean that the request has stopped partway.
 func (r *request) coverReplay(line string) {
 	if r.allReceipts == nil || !strings.HasPrefix(line, verdictReplay) {
 		return

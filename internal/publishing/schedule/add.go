@@ -68,8 +68,8 @@ func perRun(list []Placed) int {
 // errors are *FullError, ErrFenced and redisx.ErrUnavailable.
 //
 // On a Redis Cluster, if a node or a part of the cluster fails during a call without a Fence,
-// the items of some users may be scheduled and those of others not. So may a part of more than
-// maxAtOnce items on a single server, if any has a scheduleKey. The error is then also ErrIncomplete.
+// only some users' items may be scheduled. A single server can also stop partway, if there are more
+// than maxAtOnce items and any has a scheduleKey. The error is then also ErrIncomplete.
 func (s *Scheduler) Add(ctx context.Context, items []Item, f Fence) ([]Placed, error) {
 	// add.lua cannot wait for a commit or for replicas before the entries count. And if its reply is lost, only a
 	// record can tell what it has done.

@@ -51,7 +51,7 @@ func anyKeyed(list []Placed) bool {
 }
 
 // removeReplaced reports the entries that a script has replaced, and removes their IDs from the due zsets, where an
-// erasure of the user would not find them. values are those of replaceOthers in replace.lua, and confirmed are the
+// erasure of the user would not find them. values come from replaceOthers in replace.lua, and confirmed are the
 // entries of the request that has succeeded.
 func (s *Scheduler) removeReplaced(ctx context.Context, values []string, confirmed []Placed) {
 	var ids []string
