@@ -99,6 +99,12 @@ func TestIntegrationNoRequestAtItsLimitRunsALongScript(t *testing.T) {
 	batch := func(fields string) string {
 		return `{"notifications":` + numbered(1000, `{"message":1,`+fields+`}`) + `}`
 	}
+	repeated := func(n int, notifications string) string {
+		return `{"notifications":` + numbered(n, notifications) + `}`
+	}
+	const collapsing = `{"message":1,"userId":"hal","collapseKey":"k"}`
+	withGaps := repeated(490, `{"message":1,"userId":"hal"},`+collapsing)
+	reminders := repeated(20, `{"message":1,"userIds":`+numbered(50, `"s#"`)+`,"delay":"1h","scheduleKey":"k#","about":"issue:9"}`)
 
 	for i, step := range []struct{ name, route, body string }{
 		{"new users", "POST /notify", to("u", `,"workspace":"acme","ttl":"1d"`)},
@@ -120,6 +126,12 @@ func TestIntegrationNoRequestAtItsLimitRunsALongScript(t *testing.T) {
 		{"moves for one user", "POST /notify/batch", batch(`"userId":"fay","delay":"2h","scheduleKey":"k#"`)},
 		{"one key many times", "POST /notify/batch", batch(`"userId":"gus","delay":"1h","scheduleKey":"k"`)},
 		{"scheduled for one user", "POST /notify/batch", batch(`"userId":"cy","delay":"1h"`)},
+		{"reminders", "POST /notify/batch", reminders},
+		{"a recall of reminders", "DELETE /notifications?about=issue:9", ""},
+		{"a key after the recall", "POST /notify", to("s", `,"delay":"1h","scheduleKey":"k"`)},
+		{"gaps in a log", "POST /notify/batch", withGaps},
+		{"more gaps", "POST /notify/batch", withGaps},
+		{"renumbering the log", "POST /notify/batch", repeated(20, collapsing)},
 		{"members", "POST /topics/t/members", `{"add":` + numbered(10000, `"u#"`) + `}`},
 		{"removing members", "POST /topics/t/members", `{"remove":` + numbered(9800, `"u#"`) + `}`},
 		{"a broadcast", "POST /notify", `{"message":1,"topics":["t"],` + group + "," + steps + "," + labels + `}`},

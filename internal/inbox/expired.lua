@@ -1,6 +1,6 @@
 -- What tidy.lua does if notifications have expired.
 
---#include changeset.lua
+--#include changeset.lua redisx/chunks.lua
 --#settings REPORT_EXPIRED EXPIRED WIDTH
 
 -- Returns whether the backend must be told that a notification has expired.
@@ -24,14 +24,15 @@ local function markExpired(box)
   return function()
     redis.pcall('ZREMRANGEBYSCORE', box.expiring, '-inf', digits(now))
 
-    local any = false
+    local members = {}
     for i, id in ipairs(expired) do
       if reported[i] then
-        redis.pcall('ZADD', box.changes, digits(EXPIRED * WIDTH + ids[i]), 'x' .. id)
-        any = true
+        members[#members + 1] = digits(EXPIRED * WIDTH + ids[i])
+        members[#members + 1] = 'x' .. id
       end
     end
-    if any then
+    if members[1] then
+      pcall(callInChunks, 'ZADD', box.changes, members)
       pcall(keepChanges, box)
     end
   end

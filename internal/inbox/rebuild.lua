@@ -1,7 +1,7 @@
 -- Renumbers a log in which removals have left many gaps.
 
---#include changeset.lua
---#settings KEEP_LOG GONE HOLE
+--#include changeset.lua redisx/chunks.lua
+--#settings KEEP_LOG GONE HOLE WIDTH
 
 -- Returns all entries of the log, or nil if copying them would block Redis for too long.
 local function wholeLog(box)
@@ -33,6 +33,7 @@ local function rebuild(box)
   end
   local copy, life = box.log .. ':copy', redis.call('PTTL', box.log) -- undeclared, but in the log's slot
   local expired, kept = {}, {}
+  local holes = {}
   local trimmed = (redis.call('HGET', box.state, 'trimmed') or 0) + 0 -- up to there, what is missing is no hole
   redis.call('DEL', copy)
   for i, entry in ipairs(entries) do
@@ -44,12 +45,15 @@ local function rebuild(box)
       redis.call('PEXPIRE', copy, digits(life > 0 and life or KEEP_LOG))
     end
     if upTo > id and id > trimmed then
-      put(box, HOLE, upTo, '-' .. digits(id))
+      holes[#holes + 1] = digits(HOLE * WIDTH + upTo)
+      holes[#holes + 1] = '-' .. digits(id)
     end
     if ends > 0 and ends <= now then
       expired[#expired + 1] = id
     end
   end
+  callInChunks('ZADD', box.changes, holes)
+  keepChanges(box)
   for n = 0, box.lists[1].size - 1 do
     if select(2, recordAt(box.lists, 1, n)) ~= GONE then
       kept[#kept + 1] = recordsOf(box.lists, 1, n, n + 1)

@@ -13,7 +13,7 @@
 -- If some removed entries are newer than the oldest remaining entry, the field `trimmed` of the user's state records
 -- the highest of their IDs. The script returns 0.
 
---#include tidy.lua trimmed.lua
+--#include tidy.lua trimmed.lua redisx/chunks.lua
 --#settings HOLE COLLAPSE REACHED RELABELED GROUP WIDTH ITEM_KEYS
 --#fields ids passed from:number upTo:number since:number
 
@@ -58,10 +58,7 @@ local function forgetRecords(ids)
     if sort == GROUP then
       forgetEventsAndPlans(box, unneeded)
     end
-    -- Lua's unpack fails with too many values, so remove them in portions.
-    for i = 1, #unneeded, 1000 do
-      redis.call('ZREM', box.changes, unpack(unneeded, i, math.min(i + 999, #unneeded)))
-    end
+    callInChunks('ZREM', box.changes, unneeded)
   end
 
   for suffix, command in string.gmatch(ITEM_KEYS, '(%S+) (%u+)') do

@@ -2,7 +2,7 @@
 -- (replace.go). Each user has an index, which is a sorted set of entries' IDs. An entry's score is a hash of its
 -- workspace and scheduleKey, so entries that replace each other have the same score.
 
---#include redisx/lifetime.lua
+--#include redisx/lifetime.lua redisx/chunks.lua
 
 -- Parses the list that appendKeyed (replace.go) has written. Returns a table with an element for each entry that has a
 -- scheduleKey, at the entry's position in the call. The element is {index, score}: the Redis key of the user's index,
@@ -34,11 +34,16 @@ end
 -- in Unix ms.
 local function addToIndex(hash, key, id, now)
   if redis.call('ZCARD', key.index) > 2 * redis.call('HLEN', hash) then
+    local exists, stale = {}, {}
+    for _, other in ipairs(redis.call('HKEYS', hash)) do
+      exists[other] = true
+    end
     for _, other in ipairs(redis.call('ZRANGE', key.index, '0', '-1')) do
-      if redis.call('HEXISTS', hash, other) == 0 then
-        redis.call('ZREM', key.index, other)
+      if not exists[other] then
+        stale[#stale + 1] = other
       end
     end
+    callInChunks('ZREM', key.index, stale)
   end
 
   -- Keep the index for at least a week after the entry is due, because an outage may delay the entry.
@@ -65,9 +70,6 @@ local function replaceOthers(hash, key, id, replaced)
     end
   end
 
-  for first = 1, #gone, 1000 do -- unpack fails for a long list
-    local last = math.min(first + 999, #gone)
-    redis.call('HDEL', hash, unpack(gone, first, last))
-    redis.call('ZREM', key.index, unpack(gone, first, last))
-  end
+  callInChunks('HDEL', hash, gone)
+  callInChunks('ZREM', key.index, gone)
 end
