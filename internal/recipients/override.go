@@ -46,13 +46,15 @@ func (s *Store) UpdateForBackend(
 		return d, overrideWarnings(&before, &after, "", nil), nil
 	}
 
-	record, err := s.read(ctx, userID)
-	if err != nil {
-		return Document{}, nil, err
-	}
-	general, _ = documentOf(record) // a damaged document has no unsubscribes
+	d, err := s.apply(ctx, workspaceUpdate{userID, workspace, choosing, func(d *Document, readGeneral generalReader) error {
+		record, err := readGeneral()
+		if err != nil {
+			return err
+		}
+		general, _ = documentOf(record) // a damaged document has no unsubscribes
 
-	d, err := s.UpdateWorkspace(ctx, userID, workspace, change)
+		return change(d)
+	}})
 	if err != nil {
 		return Document{}, nil, err
 	}

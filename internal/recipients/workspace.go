@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 
@@ -231,8 +232,16 @@ func (s *Store) apply(ctx context.Context, u workspaceUpdate) (Document, error) 
 }
 
 // prepare returns the document that an update makes of a stored record, and the call of writeworkspace.lua that
-// stores it.
-func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, readGeneral generalReader) (Document, redisx.Call, error) {
+// stores it. If the update reads the general preferences, the call writes only while they stay the same, so that it
+// cannot override an unsubscribe that has arrived in between.
+func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, read generalReader) (Document, redisx.Call, error) {
+	general := "*" // any record will do
+	readGeneral := sync.OnceValues(func() (_ string, err error) {
+		general, err = read()
+
+		return general, err
+	})
+
 	before := WorkspaceDocumentOf(record)
 	d := before.clone()
 	if err := u.change(&d, readGeneral); err != nil {
@@ -262,8 +271,8 @@ func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, r
 	channel, message := s.told(u.userID, d.workspaceFrame(u.workspace))
 
 	return d, redisx.Call{
-		Keys: s.keysOf(write{userID: u.userID, origins: origins}, s.workspacesKey(u.userID)),
-		Args: append([]any{d.workspaceRecord(), channel, message, record, evenIfFull, u.workspace, limit}, origins...),
+		Keys: append(s.keysOf(write{userID: u.userID, origins: origins}, s.workspacesKey(u.userID)), s.Keys.Record(u.userID)),
+		Args: append([]any{d.workspaceRecord(), channel, message, record, evenIfFull, u.workspace, limit, general}, origins...),
 	}, nil
 }
 

@@ -168,3 +168,38 @@ func TestUnsubscribeKeepsAConcurrentChangeOfAWorkspace(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnsubscribeDuringAnImportOrAPutStillHolds(t *testing.T) {
+	t.Parallel()
+	body := []byte(`{"channels":{"news.daily":{"email":true}}}`)
+
+	for name, write := range map[string]func(*Store) error{
+		"import": func(s *Store) error {
+			d, err := ParseWorkspaceDocument(body)
+			succeed(t, err)
+
+			return s.ImportWorkspaces(t.Context(), []WorkspaceImport{{"ana", "w0", d}, {"ana", "w1", d}})
+		},
+		"put": func(s *Store) error {
+			_, _, err := s.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
+
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := redistest.StartAlone(t)
+			other := NewStore(server.Client(), redisx.Keyspace{}, time.Minute)
+			unsubscribe := sync.OnceFunc(func() { succeed(t, other.UnsubscribeBy(t.Context(), "ana", ByLink)) })
+
+			rdb := server.Client()
+			rdb.AddHook(beforeTrip(func(command string) {
+				if command == "evalsha" {
+					unsubscribe()
+				}
+			}))
+
+			succeed(t, write(NewStore(rdb, redisx.Keyspace{}, time.Minute)))
+			wantOptIns(t, other, 0)
+		})
+	}
+}

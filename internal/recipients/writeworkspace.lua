@@ -3,19 +3,30 @@
 --
 -- KEYS  1 the hash of the user's preferences by workspace   2 the user's state
 --       3 the hash of the user's records of unsubscribes, passed only if ARGV has edits for that hash
+--       last the user's general preferences
 -- ARGV  1 the workspace's new record of preferences, or '' to delete the record   2 the user's pub/sub channel
 --       3 the message to publish there   4 the record that the caller has read, or '' for none
 --       5 '1' to write even if Redis is full   6 the workspace   7 the maximum number of workspaces, or 0 for no limit
---       8… the edits of KEYS[3], as origins.lua describes them
+--       8 the general preferences that the caller has read, '' for none, or '*' if it has not read them
+--       9… the edits of KEYS[3], as origins.lua describes them
 -- Returns 1, or 0 if a new workspace would exceed the limit. If the preferences or the records of unsubscribes are not
 -- as the caller expects, it writes nothing, and returns the workspace's current record, or '' if there is none.
 
 --#include origins.lua
 --#settings NO_WORKSPACES
 
+local function generalUnchanged()
+  if ARGV[8] == '*' then
+    return true
+  end
+
+  local stored = redis.pcall('GET', KEYS[#KEYS]) -- a key of another type counts as no record
+  return (type(stored) == 'string' and stored or '') == ARGV[8]
+end
+
 local hash, workspace = KEYS[1], ARGV[6]
 local current = redis.call('HGET', hash, workspace) or ''
-if current ~= ARGV[4] or not originsUnchanged(8) then
+if current ~= ARGV[4] or not generalUnchanged() or not originsUnchanged(9) then
   return current
 end
 
@@ -32,6 +43,6 @@ else
   redis.call('HDEL', KEYS[2], NO_WORKSPACES)
 end
 
-editOrigins(8)
+editOrigins(9)
 redis.pcall('PUBLISH', ARGV[2], ARGV[3])
 return 1
