@@ -28,7 +28,7 @@
 // With --comments it publishes the comment of docs/concepts.md instead, each to five offline watchers of its own thing,
 // and with an e-mail after a second. The rate counts from the first request to the last e-mail.
 //
-// On two cores, three unthrottled shards (load cluster-keyed) take 2.2 times the gateway's CPU and 3.2 times
+// On two cores, three unthrottled shards (load cluster-keyed) take 1.5 times the gateway's CPU and 2.3 times
 // Redis's per publish.
 //
 // # Redis's instructions
@@ -36,14 +36,14 @@
 // Redis's one thread is what limits a deployment, and its instructions vary less than times do. make
 // bench-instructions counts them under valgrind's callgrind, beside the last release's. For each of LOADS:
 //
-//   - count-keyed: a keyed publish, sent alone; 256,000
-//   - count-things: the same with about and ref, for things with five watchers and five events; 292,000
-//   - count-workspace: count-keyed with a workspace, for users without preferences; 263,000
-//   - count-batch: a keyed publish in a batch of 16; 110,000
-//   - count-normal: a notification in normal use, without preferences; 445,000
-//   - count-cluster-keyed: a keyed publish on three shards; 357,000
-//   - count-cluster-normal: normal use on three shards; 546,000
-//   - count-group: adding an actor to a group of 1,000 users; 504 million
+//   - count-keyed: a keyed publish, sent alone; 238,000
+//   - count-things: the same with about and ref, for things with five watchers and five events; 276,000
+//   - count-workspace: count-keyed with a workspace, for users without preferences; 243,000
+//   - count-batch: a keyed publish in a batch of 16; 109,000
+//   - count-normal: a notification in normal use, without preferences; 397,000
+//   - count-cluster-keyed: a keyed publish on three shards; 370,000
+//   - count-cluster-normal: normal use on three shards; 536,000
+//   - count-group: adding an actor to a group of 1,000 users; 609 million
 //
 // The batches are fixed, so runs agree within about 1.5%. count-batch sends 72 batches to 192 users, and pauses the
 // gateway while it sends each. The other loads of single notifications send 192 publishes to 32 users (count-things:
