@@ -56,6 +56,16 @@ func (c *Catalogue) optInsOf(d *Document, entry string) []string {
 	return slices.DeleteFunc(d.onWithin(entry, Email), func(pattern string) bool { return c.EntryOf(pattern).Kind != entry })
 }
 
+// removeOptIns removes the opt-ins that optInsOf returns, and reports whether there were any.
+func (c *Catalogue) removeOptIns(d *Document, entry string) bool {
+	patterns := c.optInsOf(d, entry)
+	for _, pattern := range patterns {
+		d.unset(pattern, Email)
+	}
+
+	return len(patterns) > 0
+}
+
 // withDocument returns a copy of the choice that has d as a workspace's document, or as the general document if
 // workspace is "".
 func (c *Choice) withDocument(workspace string, d *Document) *Choice {
@@ -75,9 +85,7 @@ func (c *Choice) withDocument(workspace string, d *Document) *Choice {
 func turnOffEntry(d *Document, workspace, entry string, before, after *Choice) error {
 	before = before.withDocument(workspace, new(d.clone()))
 
-	for _, pattern := range before.catalogue.optInsOf(d, entry) {
-		d.unset(pattern, Email)
-	}
+	before.catalogue.removeOptIns(d, entry)
 
 	if d.intent.repeats == entry || workspace == "" { // the user is unsubscribing in this very document
 		d.unsubscribeFrom(entry)
@@ -145,6 +153,12 @@ func (s *Store) unsubscribeFromEntry(ctx context.Context, userID, entry string) 
 
 		return turnOffEntry(d, "", entry, before, before)
 	})
+	if err != nil {
+		return nil, err
+	}
+
+	// Until now, a backend's PUT or an import could store an opt-in without seeing the unsubscribe.
+	_, err = s.sweep(ctx, userID, func(_ string, d *Document) bool { return before.catalogue.removeOptIns(d, entry) })
 
 	return d.intent.changes, err
 }

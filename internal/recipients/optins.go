@@ -158,28 +158,35 @@ func (s *Store) clearOptInsWhere(ctx context.Context, userID string, list []turn
 		return nil, nil
 	}
 
-	documents, err := s.GetWorkspaces(ctx, userID)
-	if err != nil {
-		return nil, err
-	}
+	return s.sweep(ctx, userID, func(workspace string, d *Document) (changed bool) {
+		if !selected(workspace) {
+			return false
+		}
 
-	clearAll := func(d *Document) (changed bool) {
 		for _, off := range list {
 			changed = d.clearOptIn(off) || changed
 		}
 
 		return changed
+	})
+}
+
+// sweep calls remove for each of a user's workspace documents, and stores the ones that it reports as changed.
+func (s *Store) sweep(ctx context.Context, userID string, remove func(workspace string, d *Document) bool) (switchChanges, error) {
+	documents, err := s.GetWorkspaces(ctx, userID)
+	if err != nil {
+		return nil, err
 	}
 
 	var affected []string
 	for workspace, d := range documents {
-		if selected(workspace) && clearAll(&d) {
+		if remove(workspace, &d) {
 			affected = append(affected, workspace)
 		}
 	}
 
-	return s.updateWorkspaces(ctx, userID, affected, optingOut, func(_ string, d *Document) error {
-		clearAll(d)
+	return s.updateWorkspaces(ctx, userID, affected, optingOut, func(workspace string, d *Document) error {
+		remove(workspace, d)
 		return nil
 	})
 }

@@ -55,13 +55,20 @@ func (s *Store) unsubscribe(ctx context.Context, userID string, scope Unsubscrib
 	}
 
 	// Opt-ins in workspaces go, also those from after the last such unsubscribe.
-	cleared, err := s.clearOptIns(ctx, userID, []turnedOff{{pattern: pattern, channel: Email, unsubscribed: scope.Kind != ""}})
+	off := []turnedOff{{pattern: pattern, channel: Email, unsubscribed: scope.Kind != ""}}
+	cleared, err := s.clearOptIns(ctx, userID, off)
 	if err != nil {
 		return nil, err
 	}
 	in.changes = cleared
 
 	d, err := s.update(ctx, userID, optingOut, change)
+	if err != nil {
+		return nil, err
+	}
+
+	// Until now, a backend's PUT or an import could store an opt-in without seeing the unsubscribe.
+	_, err = s.clearOptIns(ctx, userID, off)
 
 	return d.intent.changes, err
 }

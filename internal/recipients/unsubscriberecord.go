@@ -228,7 +228,7 @@ type writeIntent struct {
 	asPublished      []string // the value of Document.AsPublished for the imported schedule
 }
 
-// anyRecord tells origins.lua to replace a record whatever its current value is.
+// anyRecord tells origins.lua and writeworkspace.lua to write whatever a record's current value is.
 const anyRecord = "*"
 
 // unsubscribeRecordEdits returns the edits that the unsubscribe records need when a write replaces the old document

@@ -235,7 +235,7 @@ func (s *Store) apply(ctx context.Context, u workspaceUpdate) (Document, error) 
 // stores it. If the update reads the general preferences, the call writes only while they stay the same, so that it
 // cannot override an unsubscribe that has arrived in between.
 func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, read generalReader) (Document, redisx.Call, error) {
-	general := "*" // any record will do
+	general := anyRecord
 	readGeneral := sync.OnceValues(func() (_ string, err error) {
 		general, err = read()
 
@@ -270,8 +270,13 @@ func (s *Store) prepare(ctx context.Context, u workspaceUpdate, record string, r
 	evenIfFull := u.why != choosing || d.optsOut(&before)
 	channel, message := s.told(u.userID, d.workspaceFrame(u.workspace))
 
+	keys := s.keysOf(write{userID: u.userID, origins: origins}, s.workspacesKey(u.userID))
+	if general != anyRecord {
+		keys = append(keys, s.Keys.Record(u.userID))
+	}
+
 	return d, redisx.Call{
-		Keys: append(s.keysOf(write{userID: u.userID, origins: origins}, s.workspacesKey(u.userID)), s.Keys.Record(u.userID)),
+		Keys: keys,
 		Args: append([]any{d.workspaceRecord(), channel, message, record, evenIfFull, u.workspace, limit, general}, origins...),
 	}, nil
 }

@@ -203,3 +203,35 @@ func TestAnUnsubscribeDuringAnImportOrAPutStillHolds(t *testing.T) {
 		})
 	}
 }
+
+func TestAPutDuringAnUnsubscribeDoesNotOverrideIt(t *testing.T) {
+	t.Parallel()
+
+	catalogue, err := ParseCatalogue([]byte(`[{"kind":"news.*"},{"kind":"news.urgent"}]`))
+	succeed(t, err)
+
+	for _, kind := range []string{"", "news.daily", "news.*"} {
+		t.Run(kind, func(t *testing.T) {
+			server := redistest.StartAlone(t)
+			other := NewStore(server.Client(), redisx.Keyspace{}, time.Minute)
+			put := sync.OnceFunc(func() {
+				body := []byte(`{"channels":{"news.daily":{"email":true}}}`)
+				_, _, err := other.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
+				succeed(t, err)
+			})
+
+			rdb := server.Client()
+			rdb.AddHook(beforeTrip(func(command string) {
+				if command == "evalsha" {
+					put()
+				}
+			}))
+			s := NewStore(rdb, redisx.Keyspace{}, time.Minute)
+			s.SetCatalogue(catalogue)
+
+			_, err := s.unsubscribe(t.Context(), "ana", UnsubscribeScope{Kind: kind}, ByLink)
+			succeed(t, err)
+			wantOptIns(t, other, 0)
+		})
+	}
+}

@@ -3,14 +3,15 @@
 --
 -- KEYS  1 the hash of the user's preferences by workspace   2 the user's state
 --       3 the hash of the user's records of unsubscribes, passed only if ARGV has edits for that hash
---       last the user's general preferences
+--       last the user's general preferences, passed only if the caller has read them
 -- ARGV  1 the workspace's new record of preferences, or '' to delete the record   2 the user's pub/sub channel
 --       3 the message to publish there   4 the record that the caller has read, or '' for none
 --       5 '1' to write even if Redis is full   6 the workspace   7 the maximum number of workspaces, or 0 for no limit
 --       8 the general preferences that the caller has read, '' for none, or '*' if it has not read them
 --       9… the edits of KEYS[3], as origins.lua describes them
--- Returns 1, or 0 if a new workspace would exceed the limit. If the preferences or the records of unsubscribes are not
--- as the caller expects, it writes nothing, and returns the workspace's current record, or '' if there is none.
+-- Returns 1, or 0 if a new workspace would exceed the limit. If the workspace's preferences, the general ones or the
+-- records of unsubscribes are not as the caller expects, it writes nothing, and returns the workspace's current record,
+-- or '' if there is none.
 
 --#include origins.lua
 --#settings NO_WORKSPACES
