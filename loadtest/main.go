@@ -28,7 +28,7 @@
 // With --comments it publishes the comment of docs/concepts.md instead, each to five offline watchers of its own thing,
 // and with an e-mail after a second. The rate counts from the first request to the last e-mail.
 //
-// On two cores, three unthrottled shards (load cluster-keyed) take 1.5 times the gateway's CPU and 2.3 times
+// On two cores, three unthrottled shards (load cluster-keyed) take 1.8 times the gateway's CPU and 2.5 times
 // Redis's per publish.
 //
 // # Redis's instructions
