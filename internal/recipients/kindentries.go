@@ -157,7 +157,7 @@ func (s *Store) unsubscribeFromEntry(ctx context.Context, userID, entry string) 
 		return nil, err
 	}
 
-	// Until now, a backend's PUT or an import could store an opt-in without seeing the unsubscribe.
+	// Check the workspaces again, because a PUT or an import may have stored an opt-in before the write above.
 	_, err = s.sweep(ctx, userID, func(_ string, d *Document) bool { return before.catalogue.removeOptIns(d, entry) })
 
 	return d.intent.changes, err

@@ -67,7 +67,7 @@ func (s *Store) unsubscribe(ctx context.Context, userID string, scope Unsubscrib
 		return nil, err
 	}
 
-	// Until now, a backend's PUT or an import could store an opt-in without seeing the unsubscribe.
+	// Check the workspaces again, because a PUT or an import may have stored an opt-in before the write above.
 	_, err = s.clearOptIns(ctx, userID, off)
 
 	return d.intent.changes, err
