@@ -57,12 +57,12 @@ func TestListsTakeKindsLikeKind(t *testing.T) {
 	}
 }
 
-func TestPublishWarnsOfItsOptionsInTheQuery(t *testing.T) {
+func TestPublishRejectsItsOptionsInTheQuery(t *testing.T) {
 	t.Parallel()
 	m := newMailroom(t)
 
 	for _, name := range []string{"delay", "deliverAt", "ttl"} {
-		expectAnswer(t, m.g.Backend("POST", "/notify?"+name+"=1h", `{"userId":"ana","message":1}`), 200, name+" in the query is ignored")
+		expectAnswer(t, m.g.Backend("POST", "/notify?"+name+"=1h", `{"userId":"ana","message":1}`), 400, name+" in the query is not supported")
 	}
 }
 

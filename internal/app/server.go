@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"strings"
 
 	"herald/auth"
 	"herald/internal/app/config"
@@ -21,9 +22,12 @@ type serverSettings struct {
 	Demo           string `enum:"auto,on,off" default:"auto" placeholder:"auto|on|off" help:"Turns the demo pages on or off. On these pages, anyone can log in as any user. With \"auto\", they are on only with the embedded Redis, and only for requests from this machine. They stay off if another setting suggests that the gateway is public: a proxy, TLS, an address or URL that is not local, or credentials for email or mobile push."`
 	LogRequests    bool   `default:"off" placeholder:"on|off" help:"Logs every HTTP request. Query strings are left out."`
 
+	IgnoredParameters string `placeholder:"NAMES" help:"Lists the exact names of query parameters that your proxy or API gateway adds to your backend's requests, separated by commas. The gateway ignores them. Otherwise it rejects a backend's write that has a parameter which its route doesn't read."`
+
 	origins auth.Origins
 	proxies limiter.Proxies
 	demo    bool
+	ignored []string
 }
 
 // Checks implements Checker.
@@ -33,7 +37,18 @@ func (s *serverSettings) Checks(c *Config) []config.Check {
 		config.That("HERALD_ALLOWED_ORIGINS", func() error { return parseOrigins(c) }),
 		config.That("HERALD_TRUSTED_PROXIES", func() (err error) { c.proxies, err = limiter.ParseProxies(c.TrustedProxies); return }),
 		config.That("HERALD_PROXY_PROTOCOL", func() error { return proxyProtocol(c) }),
+		config.That("HERALD_IGNORED_PARAMETERS", s.parseIgnored),
 	}
+}
+
+func (s *serverSettings) parseIgnored() error {
+	if strings.ContainsAny(s.IgnoredParameters, `*=&?;"'`) {
+		return errors.New("must list exact names, separated by commas, such as edge-id,region")
+	}
+
+	s.ignored = strings.Fields(strings.ReplaceAll(s.IgnoredParameters, ",", " "))
+
+	return nil
 }
 
 func parseOrigins(c *Config) (err error) {
@@ -70,7 +85,7 @@ func (s *serverSettings) Module(g *Gateway) (m module.Module, err error) {
 		Cookie: cfg.sessions.cookie, SessionCheck: cfg.sessions.check, Origins: s.origins, TrustedProxies: s.proxies,
 		ProxyProtocol: s.ProxyProtocol, TLS: g.certificate.config(), LogRequests: s.LogRequests, Ping: cfg.Ping,
 		Demo: s.demo, Goroutines: s.EventLoop == "off", Version: g.o.Version, Log: g.log, Tracer: g.tracer,
-		UserRequests: cfg.userRequest, DemoLocalOnly: s.Demo == "auto", DashboardURL: g.dashboardURL(),
+		UserRequests: cfg.userRequest, DemoLocalOnly: s.Demo == "auto", DashboardURL: g.dashboardURL(), IgnoredParameters: s.ignored,
 	})
 	if err != nil {
 		return m, err

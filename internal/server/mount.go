@@ -25,7 +25,6 @@ func on(pattern string, guard module.Guard, handlers ...fiber.Handler) route {
 
 func (r route) goneIf(gone func(*fiber.Ctx, error) bool) route { r.gone = gone; return r }
 func (r route) confirming() route                              { r.Confirm = true; return r }
-func (r route) strict() route                                  { r.Strict = true; return r }
 func (r route) streaming() route                               { r.stream = true; return r }
 
 func (r route) takingUpTo(bytes int) route {
@@ -33,11 +32,17 @@ func (r route) takingUpTo(bytes int) route {
 	return r
 }
 
-// rejecting sets Rejects, Narrow and Filters.
-func (r route) rejecting(filters module.Filter, advice string, params ...string) route {
-	r.Rejects = filters
-	r.Narrow = advice
-	r.Filters = params
+// reading sets Parameters.
+func (r route) reading(parameters ...string) route {
+	r.Parameters = parameters
+
+	return r
+}
+
+// advising sets Advice.
+func (r route) advising(advice string) route {
+	r.Advice = advice
+
 	return r
 }
 
@@ -46,6 +51,10 @@ func (r route) path() string   { _, path, _ := strings.Cut(r.Pattern, " "); retu
 
 func (r route) forBrowsers() bool {
 	return r.Guard.Caller == module.ByUser || r.Guard.Caller == module.ByBrowser
+}
+
+func (r route) isBackendWrite() bool {
+	return r.Guard.Caller == module.ByBackend && r.method() != fiber.MethodGet
 }
 
 // routeMethods are the methods that a route may have, in the order of the Allow header.
@@ -96,7 +105,7 @@ func (s *Server) mountPath(path string, routes map[string]route) {
 			continue
 		}
 		last := len(r.handlers) - 1
-		handlers := append(slices.Concat(s.guards(r.Guard), bodyGuards(r.Route), filterGuards(r), r.handlers[:last]), s.confirmed(r, r.handlers[last]))
+		handlers := append(slices.Concat(s.guards(r.Guard), bodyGuards(r.Route), s.parameterGuards(r), r.handlers[:last]), s.confirmed(r, r.handlers[last]))
 		add(method, handlers...)
 		if method == "GET" && !r.stream {
 			add("HEAD", handlers...)

@@ -122,11 +122,27 @@ func (s *Server) publish(c *fiber.Ctx, r *publishing.Request, wait time.Duration
 		out.Body = strconv.AppendBool(append(out.Body[:len(out.Body)-1:len(out.Body)-1], `,"acknowledged":`...), acknowledged)
 		out.Body = append(out.Body, '}')
 	}
-	if err := sendJSON(c, out.Body); err != nil || out.Warning == "" {
+	if out.Warning != "" {
+		return sendWithWarning(c, out.Body, out.Warning)
+	}
+
+	return sendJSON(c, out.Body)
+}
+
+// sendWithWarning sends a JSON object, with one more entry in its field "warnings".
+func sendWithWarning(c *fiber.Ctx, object []byte, warning string) error {
+	var fields map[string]json.RawMessage
+
+	err := json.Unmarshal(object, &fields)
+	if err != nil {
 		return err
 	}
 
-	return addWarnings(c, []string{out.Warning})
+	var warnings []string
+	_ = json.Unmarshal(fields["warnings"], &warnings)               // most responses have no warnings
+	fields["warnings"], _ = json.Marshal(append(warnings, warning)) // encoding strings cannot fail
+
+	return answerJSON(c, fiber.StatusOK, fields)
 }
 
 // published sets the headers of the answer to a publish. It returns the error to answer with.

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"net/url"
-	"slices"
-	"strings"
 
 	"github.com/gofiber/fiber/v2"
 
@@ -137,7 +134,7 @@ func (r *auditedRequest) AuditUsers(userIDs ...string) { r.users = userIDs }
 func (s *Server) HandleAdmin(m module.Route, r module.Request) (any, error) {
 	var body any
 
-	err := checkAdminFilters(m, r)
+	err := s.checkAdminParameters(m, r)
 	if err == nil {
 		body, err = s.handle(m, r)
 	}
@@ -169,27 +166,4 @@ func (s *Server) touchedByAdmin(m module.Route, r module.Request) redisx.SlotRan
 	}
 
 	return redisx.AllSlots
-}
-
-// checkAdminFilters is filterGuards for the admin listener, where the query also has the parameters of the path.
-func checkAdminFilters(m module.Route, r module.Request) error {
-	queried, ok := r.(interface{ QueryValues() url.Values })
-	if !ok || strings.HasPrefix(m.Pattern, fiber.MethodGet) {
-		return nil
-	}
-
-	for name, values := range queried.QueryValues() {
-		if slices.Contains(m.Filters, name) || strings.Contains(m.Pattern+"/", "/:"+name+"/") {
-			continue
-		}
-
-		for _, value := range values {
-			p := newParameter(name, value, "query")
-			if filters, suspect := p.meaning(); suspect && filters&(m.Rejects|module.DryRun) != 0 {
-				return unsupportedFilter(p, cmp.Or(m.Narrow, "this route has no dry run"))
-			}
-		}
-	}
-
-	return nil
 }

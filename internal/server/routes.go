@@ -9,11 +9,11 @@ import (
 	"herald/web"
 )
 
-// The advice for a filter that a route does not have.
+// The advice for a parameter that a route does not have.
 const (
-	narrowInbox  = "?workspace= recalls a whole workspace, DELETE /users/:user/notifications?about= a resource, and DELETE /users/:user/notifications/:id one notification"
-	narrowRecall = "this route recalls the notification on every channel, or with ?only=group its whole group"
-	narrowRead   = "a filter belongs in the body, as upTo, workspace, kinds, about or ref; the route inbox/state marks single ids"
+	inboxAdvice  = "?workspace= recalls a whole workspace, DELETE /users/:user/notifications?about= a resource, and DELETE /users/:user/notifications/:id one notification"
+	recallAdvice = "this route recalls the notification on every channel, or with ?only=group its whole group"
+	readAdvice   = "a filter belongs in the body, as upTo, workspace, kinds, about or ref; the route inbox/state marks single ids"
 )
 
 // routes mounts the server's own routes and those of the modules. The server's own are publishing, streams
@@ -22,16 +22,16 @@ const (
 func (s *Server) routes() error {
 	publish := module.Backend(auth.ScopePublish)
 	all := []route{
-		on("POST /notify", module.Backend(auth.ScopePublish, auth.ScopeBroadcast), s.notifyOne),
+		on("POST /notify", module.Backend(auth.ScopePublish, auth.ScopeBroadcast), s.notifyOne).reading("wait", "timeout").advising("all other fields belong in the body"),
 		on("POST /notify/batch", publish, s.notifyBatch),
 		on("GET /users/:user/inbox", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showInbox)),
-		on("DELETE /users/:user/inbox", publish, forBackend(s.recallWorkspace)).rejecting(module.Subset|module.Events, narrowInbox, "workspace").strict(),
+		on("DELETE /users/:user/inbox", publish, forBackend(s.recallWorkspace)).reading("workspace").advising(inboxAdvice),
 		on("GET /users/:user/inbox/counts", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showCounts)),
-		on("POST /users/:user/inbox/read", publish, rejectMisplacedFilters, backendChange(s.markRead)).rejecting(module.Subset|module.Workspaces, narrowRead).confirming(),
-		on("POST /users/:user/inbox/state", publish, backendChange(s.mark)).rejecting(module.DryRun, "").confirming(),
+		on("POST /users/:user/inbox/read", publish, backendChange(s.markRead)).advising(readAdvice).confirming(),
+		on("POST /users/:user/inbox/state", publish, backendChange(s.mark)).confirming(),
 		on("GET /users/:user/notifications/:id", publish, s.showNotification),
-		on("PATCH /users/:user/notifications/:id", publish, s.updateNotification).strict(),
-		on("DELETE /users/:user/notifications/:id", publish, s.recallNotification).rejecting(module.Parts|module.Events, narrowRecall, "only").strict(),
+		on("PATCH /users/:user/notifications/:id", publish, s.updateNotification),
+		on("DELETE /users/:user/notifications/:id", publish, s.recallNotification).reading("only").advising(recallAdvice),
 
 		// These handlers check a user's credentials themselves.
 		on("GET /ws", module.Browser, s.ws).streaming(),

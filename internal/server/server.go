@@ -97,6 +97,8 @@ type Options struct {
 	UserRequests   limiter.Limit   // of a user to the own API on this node; default: no limit
 	Version        string          // shown in health
 	Log            *slog.Logger    // default: discarded
+
+	IgnoredParameters []string // query parameters that a backend's write may have although its route does not read them
 }
 
 // Server is the gateway's HTTP side.

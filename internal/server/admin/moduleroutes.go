@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -138,7 +137,7 @@ func (r request) Context() context.Context { return r.ctx }
 
 func (r request) Principal() auth.Principal   { return r.key }
 func (r request) Query(name string) []string  { return r.http.URL.Query()[name] }
-func (r request) QueryValues() url.Values     { return r.http.URL.Query() }
+func (r request) Raw() (string, []byte)       { return r.http.URL.RawQuery, r.body }
 func (r request) Header(name string) []string { return r.http.Header.Values(name) }
 func (request) SessionCookies() []string      { return nil }
 

@@ -90,13 +90,10 @@ func broadcastRoutes(b *broadcast.Broadcasts, contents *emailcontent.Store) []mo
 		}
 
 		if method != "GET" {
-			one.Strict = true
-			one.Rejects = module.Parts | module.Recipients
-			one.Narrow = "this route changes every recipient's copy; for one user, use " + method + " /users/:user/notifications/:id"
+			one.Advice = "this route changes every recipient's copy; for one user, use " + method + " /users/:user/notifications/:id"
 		}
 		if method == "DELETE" {
-			one.Rejects |= module.Events
-			one.Filters = []string{"only"}
+			one.Parameters = []string{"only"}
 		}
 
 		return one

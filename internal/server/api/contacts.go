@@ -21,8 +21,7 @@ func Contacts(store *recipients.Store) module.Module {
 			{Pattern: "PUT /users/:user/contact", Guard: backend, Handle: module.OfUser(a.put)},
 			{
 				Pattern: "DELETE /users/:user/contact", Guard: backend, Handle: module.OfUser(a.delete),
-				Rejects: module.Subset | module.Workspaces | module.Addresses,
-				Narrow:  "to keep a part of the contact, replace it with PUT /users/:user/contact",
+				Advice: "to keep a part of the contact, replace it with PUT /users/:user/contact",
 			},
 		},
 		Erase: store.EraseContact, EraseStage: module.Sources,

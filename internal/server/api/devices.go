@@ -25,8 +25,7 @@ func Devices(channel *mobile.Channel, browsers *push.Sender, store stream.Sessio
 			{Pattern: "POST /users/:user/devices", Guard: backend, Handle: module.OfUser(api.register), Confirm: true},
 			{
 				Pattern: "DELETE /users/:user/devices", Guard: backend, Handle: module.OfUser(api.removeAll),
-				Rejects: module.SomeDevices,
-				Narrow:  "to remove one device, use DELETE /users/:user/devices/:id with an id from GET /users/:user/devices",
+				Advice: "to remove one device, use DELETE /users/:user/devices/:id with an id from GET /users/:user/devices",
 			},
 			{Pattern: "DELETE /users/:user/devices/:id", Guard: backend, Handle: module.OfUser(api.remove)},
 		},

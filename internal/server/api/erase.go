@@ -66,9 +66,8 @@ func Erasure(b *broker.Broker, modules []module.Module) module.Module {
 	}
 	return module.Module{Routes: []module.Route{{
 		Pattern: "DELETE /users/:user", Guard: module.Backend(auth.ScopeSessions), Handle: module.OfUser(erase), Audit: "erase",
-		Rejects: module.Subset | module.Workspaces | module.Devices,
-		Narrow:  "this route erases the whole user; for a part, use DELETE /users/:user/inbox?workspace=, or the routes for devices, sessions or the contact",
-		Slots:   module.AllSlots, // it changes the queues of all shards
+		Advice: "this route erases the whole user; for a part, use DELETE /users/:user/inbox?workspace=, or the routes for devices, sessions or the contact",
+		Slots:  module.AllSlots, // it changes the queues of all shards
 	}}}
 }
 

@@ -36,12 +36,12 @@ func Live(store *live.Store, watches *watch.Dispatcher) module.Module {
 			{Pattern: "POST /live/access", Guard: guard, Handle: a.access},
 			{Pattern: "GET /live", Guard: guard, Handle: a.get},
 			{
-				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Filters: []string{"about", "workspace"}, Strict: true,
-				Rejects: module.Subset | module.Workspaces, Narrow: "this route removes the update and denies everybody; for some users, use POST /live/access",
+				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Parameters: []string{"about", "workspace"},
+				Advice: "this route removes the update and denies everybody; for some users, use POST /live/access",
 			},
 			{
-				Pattern: "DELETE /users/:user/live", Guard: guard, Handle: module.OfUser(a.denyUser), Filters: []string{"workspace"}, Strict: true,
-				Rejects: module.Subset | module.Workspaces, Narrow: "this route denies every resource, or those of a ?workspace=; for one, use POST /live/access",
+				Pattern: "DELETE /users/:user/live", Guard: guard, Handle: module.OfUser(a.denyUser), Parameters: []string{"workspace"},
+				Advice: "this route denies every resource, or those of a ?workspace=; for one, use POST /live/access",
 			},
 		},
 		Erase:      func(ctx context.Context, userID string) error { return store.DenyUser(ctx, userID, "") },

@@ -27,8 +27,7 @@ func Logout(logOut func(ctx context.Context, userID string) (LogoutResult, error
 	return module.Module{Routes: []module.Route{{
 		Pattern: "POST /users/:user/logout", Guard: module.Backend(auth.ScopeSessions), Handle: module.OfUser(handle),
 		Audit: "logout", Confirm: true, NoBody: true, Slots: module.AllSlots,
-		Rejects: module.SomeDevices,
-		Narrow:  "this route logs the user out everywhere; to end one session, use DELETE /sessions/:handle",
+		Advice: "this route logs the user out everywhere; to end one session, use DELETE /sessions/:handle",
 	}}}
 }
 

@@ -24,8 +24,8 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *resources.Store) 
 		}
 		others := module.Route{
 			Pattern: method + " /users/:user" + path, Guard: module.Backend(auth.ScopePublish),
-			Handle:  module.OfUser(func(r module.Request, userID string) (any, error) { return handle(r, userID, true) }),
-			Filters: filters, RawBody: true,
+			Handle:     module.OfUser(func(r module.Request, userID string) (any, error) { return handle(r, userID, true) }),
+			Parameters: filters, NoBody: true, RawBody: true, Advice: noEndTime,
 		}
 		m.Routes = append(m.Routes, own, others)
 	}
@@ -38,6 +38,8 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *resources.Store) 
 
 	return m
 }
+
+const noEndTime = "a mute has no end time, so remove it with DELETE when it should end"
 
 type mutesAPI struct {
 	store     *recipients.Store
@@ -77,7 +79,7 @@ func (a mutesAPI) setter(resourceOf func(module.Request) (notify.Thing, error), 
 		}
 
 		if muted && hasEndTime(r, body) {
-			return nil, &notify.FieldError{Field: "until", Problem: "is not supported, and nothing was changed: a mute has no end time, so remove it with DELETE when it should end"}
+			return nil, &notify.FieldError{Field: "until", Problem: "is not supported, and nothing was changed: " + noEndTime}
 		}
 
 		if err := a.store.SetMute(r.Context(), userID, resource, muted); err != nil {

@@ -99,7 +99,7 @@ func Preferences(deps PreferencesDeps) module.Module {
 
 			m.Routes = append(m.Routes,
 				module.Route{Pattern: method + " " + path, Guard: module.User, Handle: own, MaxBody: s.MaxBody},
-				module.Route{Pattern: method + " /users/:user" + path, Guard: backend, Handle: module.OfUser(others), MaxBody: s.MaxBody})
+				module.Route{Pattern: method + " /users/:user" + path, Guard: backend, Handle: module.OfUser(others), MaxBody: s.MaxBody, Advice: workspaceAdvice})
 		}
 	}
 	add("GET", preferencesAPI.get)
@@ -112,6 +112,8 @@ func Preferences(deps PreferencesDeps) module.Module {
 
 	return m
 }
+
+const workspaceAdvice = "for one workspace, use /users/:user/preferences/workspaces/:workspace"
 
 type preferencesAPI struct {
 	PreferencesDeps

@@ -31,8 +31,7 @@ func Push(sender *push.Sender, store stream.Sessions, logins *login.Checker, b *
 			{Pattern: "GET /users/:user/push/subscriptions", Guard: backend, Handle: module.OfUser(api.list)},
 			{
 				Pattern: "DELETE /users/:user/push/subscriptions", Guard: backend, Handle: module.OfUser(api.removeAll),
-				Rejects: module.SomeDevices,
-				Narrow:  "to remove one subscription, use DELETE /users/:user/push/subscriptions/:id with an id from GET /users/:user/push/subscriptions",
+				Advice: "to remove one subscription, use DELETE /users/:user/push/subscriptions/:id with an id from GET /users/:user/push/subscriptions",
 			},
 			{Pattern: "DELETE /users/:user/push/subscriptions/:id", Guard: backend, Handle: module.OfUser(api.remove)},
 		},

@@ -28,7 +28,7 @@ func Repairs(store *recipients.Store, e *explain.Explainer, f *fallback.Fallback
 		{
 			Pattern: "POST /users/:user/resubscribe", Admin: "resubscribe.json", Guard: guard, Handle: module.OfUser(a.resubscribe),
 			Audit: "resubscribe", Confirm: true, RawBody: true, MaxBody: maxRepairBody,
-			Rejects: module.DryRun | module.Parts | module.Workspaces, Narrow: `to end one workspace's unsubscribe, send the body {"workspace":…}`,
+			Advice: `to end one unsubscribe, send the body {"workspace":…} or {"kind":…}`,
 		},
 		{
 			Pattern: "GET /users/:user/repairs", Admin: "repairs.json", AdminOnly: true, Guard: guard, Handle: module.OfUser(a.preview),

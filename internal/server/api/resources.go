@@ -17,22 +17,21 @@ var resourceFilters = []string{"about", "ref", "kind", "workspace"}
 func Resources(reviser revise.Reviser) module.Module {
 	a := resourcesAPI{reviser}
 	publish := module.Backend(auth.ScopePublish)
-	const narrow = "it selects by about, ref, kind and workspace"
 
 	return module.Module{
 		Routes: []module.Route{
 			{
 				Pattern: "DELETE /users/:user/notifications", Guard: publish, Handle: module.OfUser(a.recallForUser),
-				Filters: resourceFilters, Strict: true, Rejects: module.Subset | module.Events | module.Workspaces, Narrow: narrow,
+				Parameters: resourceFilters,
 			},
 			{
 				Pattern: "DELETE /notifications", Guard: publish, Handle: a.recall, Slots: module.AllSlots,
-				Filters: resourceFilters, Strict: true, Rejects: module.Subset | module.Events | module.Workspaces,
-				Narrow: narrow + ", for all users; for one, use DELETE /users/:user/notifications",
+				Parameters: resourceFilters,
+				Advice:     "this route recalls for all users; for one, use DELETE /users/:user/notifications",
 			},
 			{
 				Pattern: "PATCH /notifications", Guard: publish, Handle: a.edit, Slots: module.AllSlots,
-				Filters: resourceFilters, Strict: true, Rejects: module.Subset | module.Events | module.Workspaces, Narrow: narrow + ", for all users",
+				Parameters: resourceFilters,
 			},
 		},
 		Erase: reviser.Resources.Erase, EraseStage: module.Pending,

@@ -33,10 +33,10 @@ func Schedule(s *schedule.Scheduler, events *history.Log) module.Module {
 			{Pattern: "GET /users/:user/scheduled", Guard: guard, Handle: module.OfUser(api.list)},
 			{
 				Pattern: "DELETE /users/:user/scheduled", Guard: guard, Handle: module.OfUser(api.cancelKey),
-				Filters: []string{"scheduleKey", "workspace"}, Strict: true, Rejects: module.Subset | module.Workspaces,
-				Narrow: "this route cancels the scheduled notification with ?scheduleKey=, in the workspace that ?workspace= names",
+				Parameters: []string{"scheduleKey", "workspace"},
+				Advice:     "this route cancels the scheduled notification with ?scheduleKey=, in the workspace that ?workspace= names",
 			},
-			{Pattern: "DELETE /scheduled/:id", Guard: guard, Handle: api.cancel, Slots: scheduledSlot, Strict: true},
+			{Pattern: "DELETE /scheduled/:id", Guard: guard, Handle: api.cancel, Slots: scheduledSlot},
 		},
 		Metrics: func(m module.Metrics) {
 			st := s.Stats()

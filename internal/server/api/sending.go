@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"strings"
@@ -51,18 +50,18 @@ type SendingDeps struct {
 func Sending(d SendingDeps) module.Module {
 	slots := func(module.Request) redisx.SlotRange { return d.Store.Slots() }
 
-	change := func(action string, handle module.Handler, narrow string) module.Route {
+	change := func(action string, handle module.Handler, advice string) module.Route {
 		return module.Route{
 			Pattern: "POST /sending/" + action, Admin: "sending/" + action, Guard: module.Backend(auth.ScopeSending), Handle: handle,
-			Audit: action, Confirm: true, Slots: slots, Rejects: module.DryRun | module.Subset | module.Workspaces, Narrow: narrow,
+			Audit: action, Confirm: true, Slots: slots, NoBody: action != "discard", Advice: advice,
 		}
 	}
 
 	return module.Module{
 		Routes: []module.Route{
 			{Pattern: "GET /sending", Admin: "sending.json", Guard: module.Backend(auth.ScopeSending, auth.ScopeTimeline, auth.ScopeSupport), Handle: d.show},
-			withoutBody(change("pause", d.pause, pauseIsForAll)),
-			withoutBody(change("resume", d.resume, pauseIsForAll)),
+			change("pause", d.pause, pauseIsForAll),
+			change("resume", d.resume, pauseIsForAll),
 			change("discard", d.discard, "select with workspace, kind, since and before in the body"),
 		},
 		Run: d.watchSources,
@@ -81,28 +80,6 @@ func Sending(d SendingDeps) module.Module {
 }
 
 const pauseIsForAll = "a pause holds all workspaces and kinds; to end the messages of one, use POST /sending/discard"
-
-// withoutBody makes a route reject a body that has fields. The caller probably meant the fields to limit the action to
-// some messages, but the action applies to all of them.
-func withoutBody(route module.Route) module.Route {
-	handle := route.Handle
-
-	route.RawBody = true
-	route.Handle = func(r module.Request) (any, error) {
-		body, err := r.Body()
-		if err != nil {
-			return nil, err
-		}
-
-		if bytes.ContainsAny(body, ":=") { // this finds fields in JSON, in a form, or in a malformed attempt at either
-			return nil, &notify.FieldError{Problem: "must have no fields, and nothing was changed: " + pauseIsForAll}
-		}
-
-		return handle(r)
-	}
-
-	return route
-}
 
 // shownSources is how many sources GET /sending lists for each channel.
 const shownSources = 10

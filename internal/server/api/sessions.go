@@ -30,8 +30,7 @@ func Sessions(store stream.Sessions, sender *push.Sender, endLogins func(ctx con
 		{Pattern: "GET /users/:user/sessions", Guard: backend, Handle: module.OfUser(l.list)},
 		{
 			Pattern: "DELETE /users/:user/sessions", Guard: backend, Handle: module.OfUser(l.RevokeUser), Slots: l.slotsOfPath,
-			Rejects: module.SomeDevices,
-			Narrow:  "to end one session, use DELETE /sessions/:handle with a handle from GET /users/:user/sessions",
+			Advice: "to end one session, use DELETE /sessions/:handle with a handle from GET /users/:user/sessions",
 		},
 	}}
 	if foreign != nil {

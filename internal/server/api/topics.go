@@ -41,14 +41,12 @@ func Topics(deps TopicsDeps) module.Module {
 		Routes: []module.Route{
 			{
 				Pattern: "POST /topics/:topic/members", Guard: guard, Handle: ofTopic(api.change), Confirm: true, Slots: module.AllSlots,
-				Rejects: module.DryRun,
 			},
 			{Pattern: "GET /topics/:topic/members", Guard: guard, Handle: ofTopic(api.members)},
 			{
 				Pattern: "DELETE /topics/:topic", Guard: guard, Handle: ofTopic(api.delete), Slots: module.AllSlots,
-				Filters: []string{"pending"}, Strict: true,
-				Rejects: module.Subset | module.Workspaces | module.Addresses | module.Subscriptions,
-				Narrow:  "to remove some members, use POST /topics/:topic/members with remove in the body",
+				Parameters: []string{"pending"},
+				Advice:     "to remove some members, use POST /topics/:topic/members with remove in the body",
 			},
 			{Pattern: "GET /users/:user/topics", Guard: guard, Handle: module.OfUser(api.topics)},
 		},

@@ -36,12 +36,12 @@ func Workspaces(deps WorkspacesDeps) module.Module {
 		{Pattern: "PUT /workspaces/:workspace", Guard: guard, Handle: ofWorkspace(a.put), Slots: module.AllSlots},
 		{
 			Pattern: "DELETE /workspaces/:workspace", Guard: guard, Handle: ofWorkspace(a.delete), Slots: module.AllSlots,
-			Rejects: module.Subset, Narrow: "this route removes the workspace's name and look; for one user, use DELETE /users/:user/workspaces/:workspace",
+			Advice: "this route removes the workspace's name and look; for one user, use DELETE /users/:user/workspaces/:workspace",
 		},
 		{
 			Pattern: "DELETE /users/:user/workspaces/:workspace", Guard: guard, Handle: ofWorkspace(a.leave), Slots: module.AllSlots,
-			Filters: []string{"topics"}, Strict: true, Rejects: module.Subset | module.Events,
-			Narrow: "this route removes all that the user has in the workspace, and with ?topics= also leaves topics",
+			Parameters: []string{"topics"},
+			Advice:     "this route removes all that the user has in the workspace, and with ?topics= also leaves topics",
 		},
 	}}
 }

@@ -28,22 +28,13 @@ type Route struct {
 	// the server's limit of 1 MiB. Default: that limit for a backend's or provider's route, else 64 KiB.
 	MaxBody func() int
 
-	// Rejects are the filters that a backend's route does not have, and cannot ignore without deleting or marking
-	// more than its caller meant. They get 400, as does a dry run of such a route or of any DELETE. A backend's
-	// write ignores other filters with a warning. Routes for other callers ignore them all.
-	Rejects Filter
-	// Narrow is the advice of that 400: how to change less.
-	Narrow string
-	// Filters are the query parameters that a backend's write reads. A DELETE with any other gets 400, whatever Rejects
-	// says, unless it is one that API gateways add.
-	Filters []string
-	// Strict makes a backend's write warn of every parameter that it does not read, whatever the name. Every recall and
-	// edit is strict, because any parameter may have been meant to select what it changes.
-	Strict bool
-	// ReadsBody says that a backend's DELETE reads its body. The body of any other is checked like the query.
-	ReadsBody bool
-	// NoBody says that a backend's POST reads no body, so that a body is checked like the query.
+	// Parameters are the query parameters that a backend's write reads. Any other gets 400, unless it is one that API
+	// gateways add.
+	Parameters []string
+	// NoBody says that a backend's POST or PUT reads no body, so that a body gets 400. No DELETE reads one.
 	NoBody bool
+	// Advice is added to those errors. It names the route that the caller probably wants.
+	Advice string
 	// RawBody makes Request.Body return the body as it was sent, whatever its type.
 	RawBody bool
 
@@ -55,28 +46,6 @@ type Route struct {
 	// the calling user, else all.
 	Slots func(Request) redisx.SlotRange
 }
-
-// Filter is a set of ways in which a parameter can ask for less. internal/server/filterwords.go has the names of each.
-type Filter = uint
-
-// The filters, for Route.Rejects.
-const (
-	DryRun        Filter = 1 << iota // nothing at all
-	Parts                            // only=, except=, channel=
-	Events                           // one event of a group
-	Recipients                       // some users
-	Items                            // some of a collection, by id, kind, age or state
-	Workspaces                       // one workspace or tenant
-	Devices                          // one device, session or subscription
-	DeviceTraits                     // those with a token, browser or IP address
-	Addresses                        // an e-mail address or a phone number
-	Subscriptions                    // what other services subscribe to a topic: a token or an endpoint
-
-	// Subset is for every route that changes a whole collection.
-	Subset = Parts | Recipients | Items
-	// SomeDevices is for a route that removes all of a user's devices, sessions or subscriptions.
-	SomeDevices = Subset | Workspaces | Devices | DeviceTraits
-)
 
 // AllSlots is Route.Slots for a route that writes outside its user's slot.
 func AllSlots(Request) redisx.SlotRange { return redisx.AllSlots }
