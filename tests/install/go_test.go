@@ -22,7 +22,7 @@ func testGo(t *testing.T, checkout repository) {
 	shop := t.TempDir()
 	write(t, filepath.Join(shop, "main.go"), strings.ReplaceAll(program, "127.0.0.1:3000", g.Addr()))
 	r.run(t, shop, "go mod init shop\n"+commands[0])
-	if mod := read(t, filepath.Join(shop, "go.mod")); !strings.Contains(mod, "herald.git v0.13.1-0.") {
+	if mod := read(t, filepath.Join(shop, "go.mod")); !strings.Contains(mod, "herald.git v0.14.1-0.") {
 		t.Errorf("main is not recorded as a commit after %s:\n%s", tag, mod)
 	}
 	getTag := strings.ReplaceAll(commands[0], "@main", "@"+tag)

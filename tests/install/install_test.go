@@ -25,7 +25,7 @@ const (
 	// home is where the pages say that herald.git is.
 	home = "https://git.example.com/you/"
 	// tag is on the commit before main, which has the same files.
-	tag = "v0.13.0"
+	tag = "v0.14.0"
 	// patience is the timeout of one command, which may compile the gateway on a busy machine.
 	patience = 20 * time.Minute
 )

@@ -13,61 +13,15 @@ import (
 
 // breaks lists the deliberate changes that can stop a release's programs from working. For example:
 //
-//	{release: "0.13.0", step: "Set a shorter drain", excuses: `^gateway --drain: the default is no longer 20s$`},
+//	{release: "0.14.0", step: "Set a shorter drain", excuses: `^gateway --drain: the default is no longer 20s$`},
 var breaks = []deliberateBreak{
-	// The recorded responses in testdata/formats still show these three. Their steps have been released.
+	// The recorded responses in testdata/formats still show these. Their steps have been released.
 	{release: "0.1.0", excuses: `^log > .* > Cache-Control > no-store is missing`},
 	{release: "0.7.0", excuses: ` > subject was "\d+ ungelesene `},
 	{release: "0.11.0", excuses: ` > longestPause was 518400, is 7776000$`},
-
-	{release: "0.13.0", step: "List the backends that use a JWT"},
-	{release: "0.13.0", step: "Set your identity provider's audience"},
-	{release: "0.13.0", step: "Give people a key for the admin listener"},
-	{release: "0.13.0", step: "Check what your login route receives"},
-	{release: "0.13.0", step: "Keep your app's sessions below 1 MiB"},
-	{release: "0.13.0", step: "Expect a message for each workspace on custom channels"},
-	{release: "0.13.0", step: "Give a public gateway a Redis that keeps its data", excuses: `^gateway --strict: the default is no longer off$`},
-	{release: "0.13.0", step: "Expect writes to wait for a Redis replica", excuses: `^gateway --wait-replicas: the default is no longer 0$`},
-	{release: "0.13.0", step: "Choose the retention of new deployments", excuses: `^gateway --log-retention: the default is no longer 168h$`},
-	{release: "0.13.0", step: "Keep the files that settings name below 1 MiB"},
-	{release: "0.13.0", step: "Add `only=group` where a recall should remove a whole group", excuses: recallOfOneEvent},
-	{release: "0.13.0", step: "Remove unknown query parameters from your `DELETE` requests", excuses: unknownDeleteParameters},
-	{release: "0.13.0", step: "Stop sending `until` with a mute"},
-	{release: "0.13.0", step: "Give the events of a group the same `ttl`"},
-	{release: "0.13.0", step: "Accept webhooks of up to 150 KB"},
-	{release: "0.13.0", step: "Resume sending after a restore"},
-	{release: "0.13.0", step: "Remove `herald.files` when you empty a data directory"},
-	{release: "0.13.0", step: "Check where you use collapse keys"},
-	{release: "0.13.0", step: "Use `PATCH` to change what a user has chosen"},
-	{release: "0.13.0", step: "Give quiet hours a time zone"},
-	{release: "0.13.0", step: "Allow the client's new file, `live.js`"},
-	{release: "0.13.0", step: "Start using live resources after the last old node"},
-	{release: "0.13.0", step: "Expect ephemeral notifications in quiet hours", excuses: `decision=\W*skipped_quiet`},
-	{release: "0.13.0", step: "Keep your preferences route available"},
-	{release: "0.13.0", step: "Host `herald.js` beside your copy of `push.js`"},
-	{release: "0.13.0", step: "Update clients that are older than 0.13.0"},
-	{release: "0.13.0", step: `Expect the preferences panel to open on "Everywhere"`},
-	{release: "0.13.0", step: "Raise nginx's limits, and copy its file again"},
-	{release: "0.13.0", step: "Retry large requests with an idempotency key"},
-	{release: "0.13.0", step: "Save calendar files as UTF-8"},
-	{release: "0.13.0", step: "Copy the email templates that you lack"},
-	{release: "0.13.0", step: "Read `kind` from scheduled notifications", excuses: `scheduled(\[\]\.type\b|\[\d+\] > type is missing)`},
-	{release: "0.13.0", step: "Stop referring to `outdated_node`", excuses: outdatedNodeResponses},
-	{release: "0.13.0", step: "Remove `gateway gather` from your scripts", excuses: `^gateway gather is missing`},
-	{release: "0.13.0", step: "Use the current names in `loadtest`", excuses: `^loadtest (--abreast=\S+ is rejected|--\w+ choices > article(-unlimited)? is missing)`},
+	{release: "0.13.0", excuses: `scheduled\[\d+\] > type is missing`},
+	{release: "0.13.0", excuses: ` > delete( the workspace)? > body > warnings\[0\] was "only the name and look are removed`},
 }
-
-// outdatedNodeResponses matches that error code, and the 409 of the operations that had no other cause for one.
-const outdatedNodeResponses = `may be outdated_node is missing|^docs/openapi.yaml > (PUT /workspaces/\{workspace\}|` +
-	`(PUT|PATCH) \S*/preferences\S*|PUT \S*/inbox/mutes\S*|PATCH \S*/notifications\S*|POST /sending/pause|` +
-	`(PATCH|DELETE) /broadcasts/\{id\}) 409 `
-
-// unknownDeleteParameters matches the parameters of extraParams that API gateways do not add.
-const unknownDeleteParameters = `^extras > DELETE \S+ > (client_id|from|locale|tenant|workspace_id) is missing$`
-
-// recallOfOneEvent matches the Go SDK's new option, and the advice to add only=event that a warning used to give.
-const recallOfOneEvent = `sdk\.Client\)\.Recall(Notification|Broadcast): changed from .* to .*\.\.\.\S+RecallOptions\) error$|` +
-	` > delete( the workspace)? > body > warnings\[0\] was "only the name and look are removed`
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {
