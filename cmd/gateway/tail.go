@@ -33,7 +33,7 @@ type tailCommand struct {
 
 // Help implements kong.HelpProvider.
 func (tailCommand) Help() string {
-	return `The command reads the user's inbox four times a second, until you press Ctrl-C or the pipe that it writes to is closed. It needs an API key with the "publish" or "presence" scope. If the gateway restarts, the command continues where it left off.
+	return `The command reads the user's inbox four times a second, until you press Ctrl-C or the pipe that it writes to is closed. It needs an API key with the "publish" or "support" scope. If the gateway restarts, the command continues where it left off.
 
 Watching an inbox does not acknowledge notifications or mark them as read, does not cancel fallbacks, and does not make the user appear online. It does count as a visit, so the user receives any announcements to everyone.
 
@@ -53,7 +53,7 @@ func (c tailCommand) run(cfg *app.Config) int {
 	if c.Lines < 0 || c.Lines > maxRecent {
 		return complain(fmt.Errorf("--lines: must be from 0 to %d", maxRecent), 2)
 	}
-	gateway, err := c.Remote.open(cfg, "publish", "presence")
+	gateway, err := c.Remote.open(cfg, "publish", "support")
 	if err != nil {
 		return complain(err, 2)
 	}

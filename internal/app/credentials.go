@@ -16,7 +16,7 @@ import (
 )
 
 type keySettings struct {
-	APIKeys config.Entries `name:"api-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"Lists the API keys that your backends use, separated by commas, each as \"name:secret\" or \"name:secret:scope+scope\". A secret must have at least 16 bytes. Scopes restrict what a key can do, and a key without scopes can do everything. The scopes are \"publish\", \"sessions\", \"online\", \"presence\", \"broadcast\", \"live\", \"timeline\", \"support\" and \"sending\". The \"presence\" scope can also read inboxes. The \"support\" scope includes \"timeline\", and can also resend, resubscribe and export. The \"sending\" scope can pause sending and discard messages."`
+	APIKeys config.Entries `name:"api-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"Lists the API keys that your backends use, separated by commas, each as \"name:secret\" or \"name:secret:scope+scope\". A secret must have at least 16 bytes. Scopes restrict what a key can do, and a key without scopes can do everything. The scopes are \"publish\", \"sessions\", \"online\", \"presence\", \"broadcast\", \"live\", \"timeline\", \"support\" and \"sending\". The \"support\" scope includes \"timeline\", and can also read inboxes, resend, resubscribe and export. The \"sending\" scope can pause sending and discard messages."`
 	JWTKeys config.Entries `name:"jwt-keys" secret:"" reload:"" basic:"" placeholder:"KEYS" help:"Lists the keys that verify JWTs, separated by commas, each as \"kid=ALG:secret\" or \"kid=ALG:@file.pem\". Put the newest key first. \"kid\" is the key's ID. \"ALG\" is HS256, RS256, PS256 or ES256, the 384 or 512 variant of one of these, or EdDSA."`
 
 	apiKeys *auth.APIKeys

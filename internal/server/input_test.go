@@ -79,7 +79,7 @@ func TestThePublishLimitIsNamed(t *testing.T) {
 	}
 }
 
-func TestTheScopeOnlineReadsNoInbox(t *testing.T) {
+func TestTheScopesOnlineAndPresenceReadNoInbox(t *testing.T) {
 	h := newTestServer(t)
 	keys, err := auth.ParseAPIKeys([]string{"a:all-" + secret, "b:online-" + secret + ":online", "c:presence-" + secret + ":presence"})
 	if err != nil {
@@ -88,7 +88,7 @@ func TestTheScopeOnlineReadsNoInbox(t *testing.T) {
 	h.Auth.SetKeys(keys)
 	token := gatewaytest.SignToken(gatewaytest.Claims{"alg": "HS256"}, gatewaytest.Claims{"sub": "b", "exp": 4e9, "scope": "online"}, gatewaytest.JWTSecret)
 	for bearer, want := range map[string]string{
-		"all-" + secret: "200 200 200", "presence-" + secret: "200 200 200", "online-" + secret: "200 200 403", token: "200 200 403",
+		"all-" + secret: "200 200 200", "presence-" + secret: "200 200 403", "online-" + secret: "200 200 403", token: "200 200 403",
 	} {
 		one, _ := h.request("GET", "/users/42/presence", "", "Authorization", "Bearer "+bearer)
 		many, _ := h.request("POST", "/presence", `{"userIds":["42"]}`, "Authorization", "Bearer "+bearer)

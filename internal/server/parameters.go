@@ -11,7 +11,6 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"herald/internal/base/input"
-	"herald/internal/server/api/module"
 )
 
 // This file rejects a backend's write that has a parameter which its route does not read. The caller may have meant
@@ -51,32 +50,6 @@ func (s *Server) parameterGuards(r route) []fiber.Handler {
 
 		return c.Next()
 	}}
-}
-
-// checkAdminParameters is checkParameters for the admin listener, where the query also has the parameters of the path.
-func (s *Server) checkAdminParameters(m module.Route, request module.Request) error {
-	r := route{Route: m}
-
-	raw, ok := request.(interface {
-		Raw() (query string, body []byte)
-	})
-	if !ok || !r.isBackendWrite() {
-		return nil
-	}
-
-	for segment := range strings.SplitSeq(r.path(), "/") {
-		name, isParameter := strings.CutPrefix(segment, ":")
-		if isParameter {
-			r.Parameters = append(slices.Clip(r.Parameters), name)
-		}
-	}
-
-	text, body := raw.Raw()
-
-	var query fasthttp.Args
-	query.Parse(text)
-
-	return s.checkParameters(r, &query, body)
 }
 
 // checkParameters returns a 400 problem if a request has a query parameter or a body that its route does not read.

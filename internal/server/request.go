@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/gofiber/fiber/v2"
+	"github.com/valyala/fasthttp"
 
 	"herald/auth"
 	"herald/internal/redis/redisx"
@@ -121,6 +124,19 @@ func (s *Server) handle(m module.Route, r module.Request) (any, error) {
 	return body, err
 }
 
+// auditSupport logs an audit line if support staff, and not a backend, have read an inbox.
+func (s *Server) auditSupport(c *fiber.Ctx) error {
+	err := c.Next()
+	if err != nil || principal(c).Require(auth.ScopePublish) == nil {
+		return err
+	}
+
+	userID, _ := userParam(c) // the handler has checked it
+	audit.Entry{Action: "inbox", By: principal(c), Users: []string{userID}}.Log(s.o.Log)
+
+	return nil
+}
+
 // auditedRequest is a request to a route with Audit.
 type auditedRequest struct {
 	module.Request
@@ -166,4 +182,30 @@ func (s *Server) touchedByAdmin(m module.Route, r module.Request) redisx.SlotRan
 	}
 
 	return redisx.AllSlots
+}
+
+// checkAdminParameters is checkParameters for the admin listener, where the query also has the parameters of the path.
+func (s *Server) checkAdminParameters(m module.Route, request module.Request) error {
+	r := route{Route: m}
+
+	raw, ok := request.(interface {
+		Raw() (query string, body []byte)
+	})
+	if !ok || !r.isBackendWrite() {
+		return nil
+	}
+
+	for segment := range strings.SplitSeq(r.path(), "/") {
+		name, isParameter := strings.CutPrefix(segment, ":")
+		if isParameter {
+			r.Parameters = append(slices.Clip(r.Parameters), name)
+		}
+	}
+
+	text, body := raw.Raw()
+
+	var query fasthttp.Args
+	query.Parse(text)
+
+	return s.checkParameters(r, &query, body)
 }

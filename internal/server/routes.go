@@ -21,12 +21,13 @@ const (
 // Every other route belongs in internal/server/api.
 func (s *Server) routes() error {
 	publish := module.Backend(auth.ScopePublish)
+	readsInbox := module.Backend(auth.ScopePublish, auth.ScopeSupport)
 	all := []route{
 		on("POST /notify", module.Backend(auth.ScopePublish, auth.ScopeBroadcast), s.notifyOne).reading("wait", "timeout").advising("all other fields belong in the body"),
 		on("POST /notify/batch", publish, s.notifyBatch),
-		on("GET /users/:user/inbox", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showInbox)),
+		on("GET /users/:user/inbox", readsInbox, s.auditSupport, forBackend(s.showInbox)),
 		on("DELETE /users/:user/inbox", publish, forBackend(s.recallWorkspace)).reading("workspace").advising(inboxAdvice),
-		on("GET /users/:user/inbox/counts", module.Backend(auth.ScopePublish, auth.ScopePresence), forBackend(s.showCounts)),
+		on("GET /users/:user/inbox/counts", readsInbox, forBackend(s.showCounts)),
 		on("POST /users/:user/inbox/read", publish, backendChange(s.markRead)).advising(readAdvice).confirming(),
 		on("POST /users/:user/inbox/state", publish, backendChange(s.mark)).confirming(),
 		on("GET /users/:user/notifications/:id", publish, s.showNotification),

@@ -12,7 +12,9 @@ import (
 
 func TestAuditLinesNameEachActionAndNoAddress(t *testing.T) {
 	t.Parallel()
-	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), patientWithRedis, "HERALD_ADMIN_LOGIN=required", "HERALD_LOG_FORMAT=json")...)
+	const supportKey = "0123456789abcdef-maria"
+	keys := "HERALD_API_KEYS=backend:" + gatewaytest.Key + ",maria:" + supportKey + ":support"
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), patientWithRedis, "HERALD_ADMIN_LOGIN=required", "HERALD_LOG_FORMAT=json", keys)...)
 	g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
 	id := itoa(g.Publish("ana", "1").ID)
 
@@ -29,6 +31,9 @@ func TestAuditLinesNameEachActionAndNoAddress(t *testing.T) {
 		}
 	}
 
+	g.Backend("GET", "/users/ana/inbox", "")
+	g.Do("GET", "/users/ana/inbox", "", "Authorization: Bearer "+supportKey)
+
 	g.Backend("DELETE", "/users/ana", "")
 	eventually(t, "the last line", func() bool { return strings.Contains(g.Log(), `"action":"erase"`) })
 
@@ -39,6 +44,9 @@ func TestAuditLinesNameEachActionAndNoAddress(t *testing.T) {
 
 	if want := strings.Fields("search timeline export resend resubscribe search timeline erase"); !slices.Equal(got, want) {
 		t.Errorf("the actions are %v, want %v", got, want)
+	}
+	if !strings.Contains(g.Log(), `"action":"inbox","key":"maria","user":"ana"`) {
+		t.Errorf("the log does not say who has read the inbox:\n%s", g.Log())
 	}
 	if strings.Contains(g.Log(), "@example.com") {
 		t.Errorf("the log has an address:\n%s", g.Log())
