@@ -19,5 +19,5 @@ func liveResources(g *Gateway) module.Module {
 	g.watches = watch.New(g.hub, g.live, func(userID string) bool { return g.server.AllowRequest(userID) })
 	g.add(module.Module{Run: g.watches.Run, DataLost: func() { g.watches.Missed(nil) }})
 
-	return api.Live(g.live, g.watches)
+	return api.Live(g.live, g.watches, g.things)
 }

@@ -254,3 +254,65 @@ func TestMuteWithAnEndTimeIsRejected(t *testing.T) {
 	own := g.Do("PUT", "/inbox/mutes/issue:1", `{"until":null}`, "Authorization: Bearer "+gatewaytest.UserToken("ana"))
 	expectAnswer(t, own, 200, `"muted":true`)
 }
+
+func TestOddNamesGetTheWarningsOfAPublish(t *testing.T) {
+	t.Parallel()
+	b := itemsBackend{t, apptest.Start(t)}
+
+	warningsOf := func(method, path, body string) string {
+		var response struct{ Warnings []string }
+		_ = json.Unmarshal([]byte(b.want(200, "", method, path, body)), &response) // want has checked it
+
+		return strings.Join(response.Warnings, "\n")
+	}
+
+	for publish, requests := range map[string][][3]string{
+		`"userId":"ana "`:   {{"POST", "/live/access", `{"about":"a","deny":["ana "]}`}},
+		`"userId":"ana,bo"`: {{"POST", "/live/access", `{"about":"a","deny":["x","ana,bo"],"allow":["cy,di"]}`}},
+		`"userId":"u","about":"ticket:17 "`: {
+			{"POST", "/live", `{"about":"ticket:17 ","message":1}`},
+			{"POST", "/live/access", `{"about":"ticket:17 ","allow":["u"]}`},
+			{"DELETE", "/live?about=ticket:17%20"},
+			{"DELETE", "/notifications?about=ticket:17%20"},
+			{"DELETE", "/users/u/notifications?about=ticket:17%20"},
+			{"PUT", "/users/u/inbox/mutes?about=ticket:17%20"},
+		},
+		`"userId":"u","workspace":"acme,beta"`: {
+			{"POST", "/live", `{"about":"a","workspace":"acme,beta","message":1}`},
+			{"DELETE", "/users/u/live?workspace=acme,beta"},
+			{"DELETE", "/users/u/inbox?workspace=acme,beta"},
+			{"DELETE", "/users/u/workspaces/acme,beta"},
+		},
+		`"userId":"u","about":"b","ref":" c"`:            {{"PATCH", "/notifications?about=b&ref=%20c", `{"message":2}`}},
+		`"userId":"u","scheduleKey":"due ","delay":3600`: {{"DELETE", "/users/u/scheduled?scheduleKey=due%20"}},
+	} {
+		want := warningsOf("POST", "/notify", `{"message":1,`+publish+`}`)
+
+		for _, request := range requests {
+			for range 3 { // a connection's later updates take another path through the server
+				got := warningsOf(request[0], request[1], request[2])
+				if got != want || got == "" {
+					t.Errorf("%s warns %q, but a publish %q", request, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestLiveVersionIsStoredAsANumber(t *testing.T) {
+	t.Parallel()
+	b := itemsBackend{t, apptest.Start(t)}
+	update := func(version string) string {
+		return `{"about":"a","version":` + version + `,"message":"` + version + `"}`
+	}
+
+	for _, version := range []string{"-0", "3.0", "4e0", "0.5E1", "9007199254740992"} {
+		b.want(200, "", "POST", "/live", update(version))
+		b.want(200, `"stale":true`, "POST", "/live", update("-0.0"))
+		b.want(200, `"message":"`+version+`"`, "GET", "/live?about=a", "")
+	}
+
+	for _, version := range []string{"3.5", "-1", "-1.0", "9007199254740993", "9007199254740993.0", "1e400", "true"} {
+		b.want(400, "version must be an integer", "POST", "/live", update(version))
+	}
+}

@@ -18,5 +18,5 @@ func scheduler(g *Gateway) module.Module {
 		},
 	})
 	g.publisher.Schedule = g.schedule
-	return api.Schedule(g.schedule, g.history)
+	return api.Schedule(g.schedule, g.history, g.things)
 }

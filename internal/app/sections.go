@@ -10,6 +10,7 @@ var Sections = []config.Section{
 	}},
 	{Heading: "Credentials", Prefixes: []string{
 		"HERALD_API_", "HERALD_JWT_", "HERALD_JWKS_", "HERALD_OIDC_", "HERALD_ALLOWED_", "HERALD_REQUIRE_", "HERALD_TRUSTED_", "HERALD_PROXY_",
+		"HERALD_IGNORED_",
 	}},
 	{Heading: "Sessions", Prefixes: []string{"HERALD_SESSION_", "HERALD_AUTH_"}},
 	{Heading: "Limits", Prefixes: []string{

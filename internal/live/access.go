@@ -27,31 +27,27 @@ const refusalTime = 10 * time.Second
 // allWorkspaces stands for every workspace, and none. No escaped workspace has this name.
 const allWorkspaces = "*"
 
-// AccessResult is the result of ChangeAccess.
+// AccessResult is the result of Allow.
 type AccessResult struct {
 	Decision limiter.Decision
 	Seq      int64    // of the stored update
 	Refused  []string // the users who got no grant, because they were denied just now
 }
 
-// ChangeAccess denies and then allows users, and waits for the replicas. client is the API key whose rate limit the grants
-// count toward. The denial takes effect even if the grants then fail, as they do with ErrLimited or ErrFull.
-func (s *Store) ChangeAccess(ctx context.Context, client string, a notify.LiveAccess) (result AccessResult, err error) {
-	tag := Tag(a.Thing)
+// Deny ends the access of one or more users, and waits for the replicas. It returns the seq of the stored update.
+func (s *Store) Deny(ctx context.Context, t notify.Thing, userIDs []string) (seq int64, _ error) {
+	return s.deny(ctx, []string{Tag(t)}, userIDs)
+}
 
-	if len(a.Deny) > 0 {
-		result.Seq, err = s.deny(ctx, []string{tag}, a.Deny)
-	}
-	if err != nil || len(a.Allow) == 0 {
-		return result, err
-	}
-
+// Allow grants access to the users in a.Allow, and waits for the replicas. client is the API key whose rate limit the
+// grants count toward. Besides the errors of Redis, it fails with ErrLimited or ErrFull.
+func (s *Store) Allow(ctx context.Context, client string, a notify.LiveAccess) (result AccessResult, err error) {
 	result.Decision = s.o.Limiter.Allow(ctx, client, len(a.Allow))
 	if !result.Decision.Allowed {
 		return result, ErrLimited
 	}
 
-	result.Seq, result.Refused, err = s.allow(ctx, tag, a)
+	result.Seq, result.Refused, err = s.allow(ctx, Tag(a.Thing), a)
 
 	return result, err
 }
@@ -94,6 +90,8 @@ func (s *Store) allow(ctx context.Context, tag string, a notify.LiveAccess) (seq
 	if err != nil {
 		return 0, nil, err
 	}
+
+	s.mark(ctx, s.appendMark(nil, a.Thing, reply[2:6]))
 
 	for _, position := range reply[6:] {
 		refused = append(refused, allowed[position])

@@ -11,9 +11,10 @@ end
 
 -- An update is stored as "<seq> <prev> <version> <expiry second> <size> <message>", and its version may be empty. Returns
 -- the first three as text, the next two as numbers, and the message's offset. The seq is '0' if nothing is stored.
+-- Release 0.14.0 has stored the version -0 with its sign.
 local function updateIn(key)
   local head = redis.call('GETRANGE', key, '0', '79') or ''
-  local _, offset, seq, prev, version, expiry, size = string.find(head, '^(%d+) (%d+) (%d*) (%d+) (%d+) ')
+  local _, offset, seq, prev, version, expiry, size = string.find(head, '^(%d+) (%d+) %-?(%d*) (%d+) (%d+) ')
   if not seq then
     return '0', '0', '', 0, 0
   end

@@ -26,6 +26,10 @@ var (
 		Name: "live:{<resource>}:leases", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
 		Doc: "the same users, by when they leave unless a node renews them; eight seconds",
 	})
+	markFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:inworkspaces", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Doc: "a workspace has a live resource of this name; lasts as long as its update and grants",
+	})
 	refusedFamily = keyschema.Declare(keyschema.Family{
 		Name: "live:{<slot>}:refused:<hash of a user>", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
 		Doc: "the workspaces in which a user gets no grants after a denial or an erasure; ten seconds",
@@ -44,7 +48,7 @@ var (
 // RemoveAll deletes all live data from a server that no gateway is using, whatever its key prefix. A restore calls it,
 // because a backup may hold grants that have been denied since.
 func RemoveAll(ctx context.Context, server redisx.Commands) error {
-	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, ledgerFamily, indexFamily}
+	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, markFamily, ledgerFamily, indexFamily}
 
 	for cursor := uint64(0); ; {
 		keys, next, err := redisx.Scan(ctx, server, cursor, "*live*", 1000)

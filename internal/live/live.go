@@ -121,6 +121,10 @@ func (s *Store) run(ctx context.Context, script *redisx.Script, call redisx.Call
 
 // runEach is run for several calls.
 func (s *Store) runEach(ctx context.Context, script *redisx.Script, calls []redisx.Call) []*redis.Cmd {
+	if len(calls) == 0 {
+		return nil
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout+redisx.AnswerTime)
 	defer cancel()
 

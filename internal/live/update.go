@@ -3,6 +3,7 @@ package live
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"strconv"
 
@@ -147,14 +148,16 @@ func (s *Store) store(ctx context.Context, batch []*Update) error {
 		return redisx.Unavailable("publish a live update", err)
 	}
 
-	s.readReply(batch, reply)
+	marks := s.readReply(batch, reply)
+	s.mark(ctx, marks)
 
 	return s.awaitReplicas(ctx, []string{rows[0].Value("update")})
 }
 
 var errNoDecision = errors.New("the script could not apply the limit")
 
-func (s *Store) readReply(batch []*Update, reply []int64) {
+// readReply stores each result in its update. It returns the calls that mark the updates' names.
+func (s *Store) readReply(batch []*Update, reply []int64) (marks []redisx.Call) {
 	clock, places := reply[0], reply[1]
 	wait, reset := reply[2], reply[3]
 
@@ -183,10 +186,13 @@ func (s *Store) readReply(batch []*Update, reply []int64) {
 		case outcomeStored:
 			s.updates.Add(1)
 			s.ledger.replace(row[2:])
+			marks = s.appendMark(marks, u.Thing, row[2:])
 		case outcomeFull:
 			u.err = ErrFull
 		}
 	}
+
+	return marks
 }
 
 // updateRow is an update as update.lua sees it.
@@ -233,6 +239,12 @@ func (u *Update) Response() []byte {
 	body := strconv.AppendInt(append(make([]byte, 0, 64), `{"ok":true,"seq":`...), u.Seq, 10)
 	if u.Stale {
 		body = append(body, `,"stale":true`...)
+	}
+
+	warnings := notify.Names{Thing: u.Thing}.Warnings()
+	if warnings != nil {
+		encoded, _ := json.Marshal(warnings) // strings always encode
+		body = append(append(body, `,"warnings":`...), encoded...)
 	}
 
 	return append(body, '}')

@@ -3,6 +3,7 @@ package notify
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -40,8 +41,9 @@ func ParseLiveUpdate(body []byte) (LiveUpdate, error) {
 			u.Message = string(value)
 			return checkMessage(value)
 		case name == "version":
-			_, err = parseSequence(value)
-			u.Version = string(value)
+			var version int64
+			version, err = parseSequence(value)
+			u.Version = strconv.FormatInt(version, 10)
 		default:
 			u.TTL, err = parseSeconds(value, maxUpdateTTL)
 		}
@@ -61,13 +63,14 @@ type LiveAccess struct {
 	Allow, Deny []string // user IDs, sorted
 	TTL         time.Duration
 	Viewers     bool
+	NoWorkspace bool // the caller has not forgotten the workspace, but means none
 }
 
 // ParseLiveAccess parses and validates the body of POST /live/access. Its errors are *FieldError.
 func ParseLiveAccess(body []byte) (LiveAccess, error) {
 	a := LiveAccess{TTL: defaultLiveTTL}
 
-	err := a.parse(body, []string{"allow", "deny", "ttl", "viewers"}, func(name string, value []byte) (err error) {
+	err := a.parse(body, []string{"allow", "deny", "ttl", "viewers", FieldNoWorkspace}, func(name string, value []byte) (err error) {
 		switch name {
 		case "allow":
 			a.Allow, err = parseNames(name, value, 0, MaxRecipients)
@@ -75,6 +78,8 @@ func ParseLiveAccess(body []byte) (LiveAccess, error) {
 			a.Deny, err = parseNames(name, value, 0, MaxRecipients)
 		case "ttl":
 			a.TTL, err = parseSeconds(value, MaxGrantTTL)
+		case FieldNoWorkspace:
+			a.NoWorkspace, err = parseBool(value)
 		default:
 			a.Viewers, err = parseBool(value)
 		}
@@ -83,6 +88,9 @@ func ParseLiveAccess(body []byte) (LiveAccess, error) {
 	})
 	if users := len(a.Allow) + len(a.Deny); err == nil && (users == 0 || users > MaxRecipients) {
 		err = &FieldError{Field: "allow", Problem: fmt.Sprintf("and deny must together name 1 to %d users", MaxRecipients)}
+	}
+	if err == nil && a.NoWorkspace && a.Workspace != "" {
+		err = ErrNoWorkspace
 	}
 
 	return a, err
@@ -182,11 +190,17 @@ func (t *Thing) parse(object []byte, known []string, other func(name string, val
 
 func parseSequence(value []byte) (int64, error) {
 	n, err := strconv.ParseInt(string(value), 10, 64)
-	if err != nil || n < 0 || n > maxVersion {
+	if err == nil && n >= 0 && n <= maxVersion {
+		return n, nil
+	}
+
+	// Some languages write a whole number as 3.0 or 1.7E12. From 2^53 on, a float no longer tells it from its neighbors.
+	number, err := strconv.ParseFloat(string(value), 64)
+	if err != nil || number < 0 || number >= maxVersion || number != math.Trunc(number) {
 		return 0, errors.New("must be an integer from 0 to 2^53")
 	}
 
-	return n, nil
+	return int64(number), nil
 }
 
 func parseBool(value []byte) (bool, error) {
@@ -206,6 +220,12 @@ func ParseThingQuery(abouts, workspaces []string) (t Thing, err error) {
 
 	return t, err
 }
+
+// FieldNoWorkspace is the parameter with which a removal says that it means no workspace.
+const FieldNoWorkspace = "noWorkspace"
+
+// ErrNoWorkspace rejects a removal that has both that parameter and a workspace.
+var ErrNoWorkspace = &FieldError{Field: FieldNoWorkspace, Problem: "cannot be combined with workspace"}
 
 // OptionalWorkspace parses the query parameter workspace, which may be missing but not empty.
 func OptionalWorkspace(values []string) (string, error) {

@@ -31,17 +31,12 @@ func (r *Request) Warnings(retention time.Duration) (list []string) {
 	if add(NameWarning("kind", r.Kind)); strings.HasSuffix(r.Kind, "*") {
 		add("kind ends with *, which is a wildcard only in filters, preferences and rules")
 	}
-	add(NameWarning(fieldWorkspace, r.Workspace))
-	add(spaceWarning(fieldAbout, r.About))
-	add(spaceWarning(fieldRef, r.Ref))
+	names := Names{Thing: Thing{About: r.About, Workspace: r.Workspace}, Ref: r.Ref, ScheduleKey: r.ScheduleKey, UserIDs: r.Users}
+	list = append(list, names.Warnings()...)
 	add(spaceWarning("collapseKey", r.CollapseKey))
-	add(spaceWarning(fieldScheduleKey, r.ScheduleKey))
 	if r.Group != nil {
 		add(spaceWarning("group.key", r.Group.Key))
 		add(spaceWarning("group.actor.id", r.Group.Actor.ID))
-	}
-	for _, user := range r.Users {
-		add(NameWarning("a user id", user))
 	}
 	if a := r.Audience; a != nil {
 		for _, topic := range a.Topics {
@@ -52,6 +47,33 @@ func (r *Request) Warnings(retention time.Duration) (list []string) {
 		}
 	}
 	return append(list, r.Email.attachmentWarnings()...)
+}
+
+// Names are the names by which a request selects its target. Any of them may be empty.
+type Names struct {
+	Thing
+	Ref, ScheduleKey string
+	UserIDs          []string
+}
+
+// Warnings describes the names that are valid, but probably not the intended ones.
+func (n Names) Warnings() (list []string) {
+	add := func(text string) {
+		if text != "" && !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+
+	add(NameWarning(fieldWorkspace, n.Workspace))
+	add(spaceWarning(fieldAbout, n.About))
+	add(spaceWarning(fieldRef, n.Ref))
+	add(spaceWarning(fieldScheduleKey, n.ScheduleKey))
+
+	for _, userID := range n.UserIDs {
+		add(NameWarning("a user id", userID))
+	}
+
+	return list
 }
 
 // Warning says so if the retention ends a notification before the fallback is sent; otherwise it is "". f

@@ -47,11 +47,12 @@ func (s *Server) recallWorkspace(c *fiber.Ctx, r reader) error {
 		return err
 	}
 
-	return answerRecalled(c, result.Changed)
+	return answerRecalled(c, result.Changed, notify.Names{Workspace: sel.Workspace}.Warnings()...)
 }
 
-func answerRecalled(c *fiber.Ctx, n int) error {
+func answerRecalled(c *fiber.Ctx, n int, warnings ...string) error {
 	return answerJSON(c, fiber.StatusOK, struct {
-		Recalled int `json:"recalled"`
-	}{n})
+		Recalled int      `json:"recalled"`
+		Warnings []string `json:"warnings,omitempty"`
+	}{n, warnings})
 }

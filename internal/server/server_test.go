@@ -199,7 +199,7 @@ func newTestServer(t testing.TB, changes ...func(*testOptions)) *testServer {
 		Publisher: publisher,
 		Push:      sender,
 		Modules: []module.Module{
-			api.Sessions(kept, sender, nil), api.Push(sender, kept, nil, b), api.Schedule(scheduler, nil),
+			api.Sessions(kept, sender, nil), api.Push(sender, kept, nil, b), api.Schedule(scheduler, nil, nil),
 			api.Publishing(publisher), api.Log(b), api.Presence(tracker), api.Redis(sampler, b),
 		},
 	}, Options{Demo: p.demo, Goroutines: p.goroutines, Tracer: p.tracer, UserRequests: p.own})

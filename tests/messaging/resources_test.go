@@ -79,7 +79,7 @@ func TestMistakesChangeNothing(t *testing.T) {
 			s.expect(s.Backend(row[0], row[1], row[2]), 400, row[3])
 		}
 
-		s.call("DELETE", "/notifications?about=issue:17", "", `"recalled":0`, "add the parameter workspace")
+		s.expect(s.Backend("DELETE", "/notifications?about=issue:17", ""), 422, "workspace_required")
 		s.call("DELETE", "/users/ana/notifications?about=issue:17&workspace=beta", "", `"recalled":0`, "another workspace")
 		s.lists("/users/ana/inbox?unread=true", "a")
 

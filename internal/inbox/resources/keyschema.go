@@ -18,6 +18,10 @@ var (
 	})
 	workspacesFamily = keyschema.Declare(keyschema.Family{
 		Name: "thing:{<hash of about>}:workspaces", Type: keyschema.ZSet, Ends: keyschema.WithScores,
-		Doc: "hashes of the workspaces that have a resource of this name, for a warning",
+		Doc: "hashes of the workspaces that have a resource of this name, to notice a request that has forgotten its workspace",
+	})
+	removalFamily = keyschema.Declare(keyschema.Family{
+		Name: "removal1:<hash of a request>", Type: keyschema.String, Ends: keyschema.AfterTime,
+		Doc: "a removal without a workspace has succeeded, so repeating it needs no workspace either; a day",
 	})
 )

@@ -67,12 +67,26 @@ func (s *Scheduler) countSchedules(ctx context.Context, groups [][]string) []*re
 // The schedule has no index by resource, so Redis looks through all of the user's entries. But it returns only those
 // that mention the selected resource or workspace.
 func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selection) (map[string]notify.Labels, error) {
-	const page = 1000
-
 	name := sel.About
 	if name == "" && sel.Exact {
 		name = sel.Workspace
 	}
+
+	return s.find(ctx, userID, name, func(d *notify.Draft) bool { return sel.Matches(d.Labels()) })
+}
+
+// HasKeyInWorkspace reports whether a user has a scheduled notification with a scheduleKey in any workspace. It fails with
+// redisx.ErrUnavailable.
+func (s *Scheduler) HasKeyInWorkspace(ctx context.Context, userID, key string) (bool, error) {
+	found, err := s.find(ctx, userID, key, func(d *notify.Draft) bool { return d.ScheduleKey == key && d.Workspace != "" })
+
+	return len(found) > 0, err
+}
+
+// find returns the labels of the user's entries that match, by ID. Unless name is "", Redis returns only the entries that
+// mention it.
+func (s *Scheduler) find(ctx context.Context, userID, name string, matches func(*notify.Draft) bool) (map[string]notify.Labels, error) {
+	const page = 1000
 
 	var text []byte
 	if name != "" {
@@ -88,8 +102,8 @@ func (s *Scheduler) Find(ctx context.Context, userID string, sel *notify.Selecti
 		}
 
 		for _, e := range list {
-			if labels := e.Draft.Labels(); sel.Matches(labels) {
-				found[e.ID] = labels
+			if matches(&e.Draft) {
+				found[e.ID] = e.Draft.Labels()
 			}
 		}
 

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"slices"
 
 	"herald/auth"
+	"herald/internal/inbox/resources"
 	"herald/internal/live"
 	"herald/internal/live/watch"
 	"herald/internal/notify"
@@ -26,17 +29,17 @@ var (
 const LiveUpdateRoute = "POST /live"
 
 // Live returns the module with which backends update live resources, and decide who may watch them.
-func Live(store *live.Store, watches *watch.Dispatcher) module.Module {
-	a, guard := liveAPI{store}, module.Backend(auth.ScopeLive)
+func Live(store *live.Store, watches *watch.Dispatcher, index *resources.Store) module.Module {
+	a, guard := liveAPI{store, index}, module.Backend(auth.ScopeLive)
 
 	return module.Module{
 		Run: store.Run,
 		Routes: []module.Route{
 			{Pattern: LiveUpdateRoute, Guard: guard, Handle: a.update},
-			{Pattern: "POST /live/access", Guard: guard, Handle: a.access},
+			{Pattern: "POST /live/access", Guard: guard, Handle: a.access, Parameters: []string{notify.FieldNoWorkspace}, Advice: "all other fields belong in the body"},
 			{Pattern: "GET /live", Guard: guard, Handle: a.get},
 			{
-				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Parameters: []string{"about", "workspace"},
+				Pattern: "DELETE /live", Guard: guard, Handle: a.remove, Parameters: withWorkspace("about"),
 				Advice: "this route removes the update and denies everybody; for some users, use POST /live/access",
 			},
 			{
@@ -91,7 +94,10 @@ func reportLimit(r module.Request, decision limiter.Decision, err error) error {
 	return err
 }
 
-type liveAPI struct{ store *live.Store }
+type liveAPI struct {
+	store     *live.Store
+	resources *resources.Store
+}
 
 func (a liveAPI) update(r module.Request) (any, error) {
 	body, err := r.Body()
@@ -122,13 +128,48 @@ func (a liveAPI) access(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	result, err := a.store.ChangeAccess(r.Context(), ClientName(r.Principal()), access)
+	omits, err := omitsWorkspace(r, access.Workspace)
+	if err != nil {
+		return nil, err
+	}
+
+	var result live.AccessResult
+
+	if len(access.Deny) > 0 {
+		result.Seq, err = a.store.Deny(r.Context(), access.Thing, access.Deny)
+	}
+	if err == nil && omits && !access.NoWorkspace {
+		err = a.checkDenial(r.Context(), access.About, access.Deny)
+	}
+	if err == nil && len(access.Allow) > 0 {
+		result, err = a.store.Allow(r.Context(), ClientName(r.Principal()), access)
+	}
+
+	names := notify.Names{Thing: access.Thing, UserIDs: slices.Concat(access.Deny, access.Allow)}
 
 	return struct {
 		OK      bool     `json:"ok"`
 		Seq     int64    `json:"seq"`
 		Refused []string `json:"refused"`
-	}{true, result.Seq, append([]string{}, result.Refused...)}, reportLimit(r, result.Decision, err)
+		warned
+	}{true, result.Seq, append([]string{}, result.Refused...), warned{names.Warnings()}}, reportLimit(r, result.Decision, err)
+}
+
+// checkDenial fails if a denial without a workspace was meant for a workspace.
+func (a liveAPI) checkDenial(ctx context.Context, about string, userIDs []string) error {
+	users, err := a.store.GrantedInWorkspaces(ctx, about, userIDs)
+	if err != nil {
+		return err
+	}
+
+	var removals []resources.Removal
+	for userID, found := range users {
+		removals = append(removals, resources.Removal{Target: "deny\n" + userID + "\n" + about, Found: found})
+	}
+
+	const reason = "a user in deny has a grant for this about only in a workspace, and keeps it; the users were denied without a workspace, and nobody was allowed"
+
+	return requireWorkspace(ctx, a.resources, reason, removals...)
 }
 
 func (a liveAPI) get(r module.Request) (any, error) {
@@ -157,9 +198,43 @@ func (a liveAPI) remove(r module.Request) (any, error) {
 		return nil, err
 	}
 
+	omits, err := omitsWorkspace(r, thing.Workspace)
+	if err != nil {
+		return nil, err
+	}
+
+	if omits {
+		err = a.checkRemoval(r.Context(), thing)
+	}
+	if _, rejected := errors.AsType[*module.Problem](err); rejected {
+		return nil, err
+	}
+
 	module.WroteTo(r) // the store waits for the replicas
 
-	return okResponse{OK: true}, a.store.Remove(r.Context(), thing)
+	// Access ends even if the check could not reach its shard of a Cluster.
+	removalErr := a.store.Remove(r.Context(), thing)
+
+	return okResponse{true, warned{notify.Names{Thing: thing}.Warnings()}}, cmp.Or(removalErr, err)
+}
+
+// checkRemoval fails if the removal of a resource without a workspace was meant for a workspace.
+func (a liveAPI) checkRemoval(ctx context.Context, thing notify.Thing) error {
+	found, elsewhere, err := a.store.Workspaces(ctx, thing.About)
+	if err != nil {
+		return err
+	}
+
+	if !elsewhere {
+		own, other, err := a.resources.Workspaces(ctx, thing)
+		if own || !other {
+			return err
+		}
+	}
+
+	removal := resources.Removal{Target: "live\n" + thing.About, Found: found}
+
+	return requireWorkspace(ctx, a.resources, "this about is in use only in workspaces, so nothing was removed", removal)
 }
 
 func (a liveAPI) denyUser(r module.Request, userID string) (any, error) {
@@ -168,5 +243,5 @@ func (a liveAPI) denyUser(r module.Request, userID string) (any, error) {
 		return nil, err
 	}
 
-	return okResponse{true, warnOfUser(userID)}, a.store.DenyUser(r.Context(), userID, workspace)
+	return okResponse{true, warnOfUser(userID, notify.Names{Workspace: workspace}.Warnings()...)}, a.store.DenyUser(r.Context(), userID, workspace)
 }

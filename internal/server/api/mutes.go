@@ -25,16 +25,16 @@ func Mutes(store *recipients.Store, boxes *inbox.Boxes, lists *resources.Store) 
 		others := module.Route{
 			Pattern: method + " /users/:user" + path, Guard: module.Backend(auth.ScopePublish),
 			Handle:     module.OfUser(func(r module.Request, userID string) (any, error) { return handle(r, userID, true) }),
-			Parameters: filters, NoBody: true, RawBody: true, Advice: noEndTime,
+			Parameters: filters, NoBody: true, Advice: noEndTime,
 		}
 		m.Routes = append(m.Routes, own, others)
 	}
 
 	add("GET", "/inbox/mutes", a.list)
-	add("PUT", "/inbox/mutes", a.setter(resourceInQuery, true), "about", "workspace")
-	add("DELETE", "/inbox/mutes", a.setter(resourceInQuery, false), "about", "workspace")
-	add("PUT", "/inbox/mutes/:about", a.setter(resourceInPath, true), "workspace")
-	add("DELETE", "/inbox/mutes/:about", a.setter(resourceInPath, false), "workspace")
+	add("PUT", "/inbox/mutes", a.setter(resourceInQuery, true), withWorkspace("about")...)
+	add("DELETE", "/inbox/mutes", a.setter(resourceInQuery, false), withWorkspace("about")...)
+	add("PUT", "/inbox/mutes/:about", a.setter(resourceInPath, true), withWorkspace()...)
+	add("DELETE", "/inbox/mutes/:about", a.setter(resourceInPath, false), withWorkspace()...)
 
 	return m
 }
@@ -73,6 +73,10 @@ func (a mutesAPI) setter(resourceOf func(module.Request) (notify.Thing, error), 
 			return nil, err
 		}
 
+		if backend {
+			return a.setForBackend(r, userID, resource, muted)
+		}
+
 		body, _ := r.Body() // the route needs no body
 		if named := input.Field(body, []string{"workspace"}); resource.Workspace == "" && named != nil && string(named) != "null" {
 			return nil, &notify.FieldError{Field: "workspace", Problem: "belongs in the query here, and nothing was changed"}
@@ -82,21 +86,31 @@ func (a mutesAPI) setter(resourceOf func(module.Request) (notify.Thing, error), 
 			return nil, &notify.FieldError{Field: "until", Problem: "is not supported, and nothing was changed: " + noEndTime}
 		}
 
-		if err := a.store.SetMute(r.Context(), userID, resource, muted); err != nil {
-			return nil, err
-		}
-
-		var warnings warned
-		if backend {
-			warnings = warnOfUser(userID, warnIfElsewhere(r.Context(), a.resources, resource)...)
-		}
-
-		return struct {
-			notify.Thing
-			Muted bool `json:"muted"`
-			warned
-		}{resource, muted, warnings}, nil
+		return muteResponse{Thing: resource, Muted: muted}, a.store.SetMute(r.Context(), userID, resource, muted)
 	}
+}
+
+type muteResponse struct {
+	notify.Thing
+	Muted bool `json:"muted"`
+	warned
+}
+
+func (a mutesAPI) setForBackend(r module.Request, userID string, resource notify.Thing, muted bool) (any, error) {
+	omits, err := omitsWorkspace(r, resource.Workspace)
+	if err != nil {
+		return nil, err
+	}
+
+	err = a.store.SetMute(r.Context(), userID, resource, muted)
+	if err != nil {
+		return nil, err
+	}
+
+	warnings, err := checkWorkspace(r.Context(), a.resources, resource, omits, true, "and this request was applied only without a workspace")
+	warnings = append(warnings, notify.Names{Thing: resource}.Warnings()...)
+
+	return muteResponse{resource, muted, warnOfUser(userID, warnings...)}, err
 }
 
 // hasEndTime reports whether a request has "until" in its query, in a JSON body or in a form.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"herald/auth"
-	"herald/internal/inbox/resources"
 	"herald/internal/notify"
 	"herald/internal/publishing/revise"
 	"herald/internal/server/api/module"
@@ -17,21 +16,22 @@ var resourceFilters = []string{"about", "ref", "kind", "workspace"}
 func Resources(reviser revise.Reviser) module.Module {
 	a := resourcesAPI{reviser}
 	publish := module.Backend(auth.ScopePublish)
+	parameters := withWorkspace("about", "ref", "kind")
 
 	return module.Module{
 		Routes: []module.Route{
 			{
 				Pattern: "DELETE /users/:user/notifications", Guard: publish, Handle: module.OfUser(a.recallForUser),
-				Parameters: resourceFilters,
+				Parameters: parameters,
 			},
 			{
 				Pattern: "DELETE /notifications", Guard: publish, Handle: a.recall, Slots: module.AllSlots,
-				Parameters: resourceFilters,
+				Parameters: parameters,
 				Advice:     "this route recalls for all users; for one, use DELETE /users/:user/notifications",
 			},
 			{
 				Pattern: "PATCH /notifications", Guard: publish, Handle: a.edit, Slots: module.AllSlots,
-				Parameters: resourceFilters,
+				Parameters: parameters,
 			},
 		},
 		Erase: reviser.Resources.Erase, EraseStage: module.Pending,
@@ -46,20 +46,33 @@ type recallResponse struct {
 	warned
 }
 
-func resourceSelection(r module.Request) (*notify.Selection, error) {
+// selection is what a recall or an edit selects.
+type selection struct {
+	*notify.Selection
+	omitsWorkspace bool
+}
+
+func resourceSelection(r module.Request) (sel selection, err error) {
 	query := map[string][]string{}
 	for _, name := range resourceFilters {
 		query[name] = r.Query(name)
 	}
 
-	return notify.ParseThingFilter(query)
+	sel.Selection, err = notify.ParseThingFilter(query)
+	if err != nil {
+		return sel, err
+	}
+
+	sel.omitsWorkspace, err = omitsWorkspace(r, sel.Workspace)
+
+	return sel, err
 }
 
 // selectionForAll is like resourceSelection, but for a route that changes all users' notifications, and so needs the
 // broadcast scope.
-func selectionForAll(r module.Request) (*notify.Selection, error) {
+func selectionForAll(r module.Request) (selection, error) {
 	if err := r.Principal().Require(auth.ScopeBroadcast); err != nil {
-		return nil, err
+		return selection{}, err
 	}
 
 	return resourceSelection(r)
@@ -71,12 +84,14 @@ func (a resourcesAPI) recallForUser(r module.Request, userID string) (any, error
 		return nil, err
 	}
 
-	result, err := a.reviser.Recall(r.Context(), userID, sel)
+	result, err := a.reviser.Recall(r.Context(), userID, sel.Selection)
 	if err != nil {
 		return nil, err
 	}
 
-	return recallResponse{result.Changed, warnOfUser(userID, a.warnIfMissed(r.Context(), sel, result)...)}, nil
+	warnings, err := a.checkResult(r.Context(), sel, result)
+
+	return recallResponse{result.Changed, warnOfUser(userID, warnings...)}, err
 }
 
 func (a resourcesAPI) recall(r module.Request) (any, error) {
@@ -85,12 +100,14 @@ func (a resourcesAPI) recall(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel})
+	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel.Selection})
 	if err != nil {
 		return nil, err
 	}
 
-	return recallResponse{result.Changed, warned{a.warnIfMissed(r.Context(), sel, result)}}, nil
+	warnings, err := a.checkResult(r.Context(), sel, result)
+
+	return recallResponse{result.Changed, warned{warnings}}, err
 }
 
 func (a resourcesAPI) edit(r module.Request) (any, error) {
@@ -111,56 +128,37 @@ func (a resourcesAPI) edit(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel, Message: edit.Message, Email: edit.Email})
+	result, err := a.reviser.ForAll(r.Context(), revise.Change{Selection: sel.Selection, Message: edit.Message, Email: edit.Email})
 	if err != nil {
 		return nil, err
 	}
 
-	warnings := append(a.warnIfMissed(r.Context(), sel, result), result.Warnings...)
+	warnings, err := a.checkResult(r.Context(), sel, result)
 
 	return struct {
 		Updated int `json:"updated"`
 		warned
-	}{result.Changed, warned{warnings}}, nil
+	}{result.Changed, warned{append(warnings, result.Warnings...)}}, err
 }
 
 const missedEvent = "a group counts events that it no longer holds, and the selected ones may be among them: their " +
 	"messages are not shown, but they stay in its count and among its actors; a recall without ref and kind removes the whole item"
 
-// warnIfMissed returns a warning if a recall or an edit may have missed its target. One case is a selected notification
-// that is so old within its group that the group no longer stores it, but still includes it in its count. The other
-// case is that nothing was changed and the request may have named the wrong workspace.
-func (a resourcesAPI) warnIfMissed(ctx context.Context, sel *notify.Selection, result revise.Result) []string {
+// checkResult returns a warning or an error if a recall or an edit may have missed its target. One case is a selected
+// notification that is so old within its group that the group no longer stores it, but still includes it in its count.
+// The other case is that nothing was changed, and the request may have omitted its workspace or named the wrong one.
+func (a resourcesAPI) checkResult(ctx context.Context, sel selection, result revise.Result) ([]string, error) {
+	warnings := notify.Names{Thing: sel.Thing(), Ref: sel.Ref}.Warnings()
+
 	if result.Missed {
-		return []string{missedEvent}
+		return append(warnings, missedEvent), nil
 	}
 	if result.Changed > 0 {
-		return nil
+		return warnings, nil
 	}
 
-	own, other, _ := a.reviser.Resources.Workspaces(ctx, sel.Thing()) // ignore errors, because the request has already succeeded
 	narrowed := sel.Ref != "" || len(sel.Kinds) > 0
-	if !other || (own && narrowed) {
-		return nil
-	}
+	elsewhere, err := checkWorkspace(ctx, a.reviser.Resources, sel.Thing(), sel.omitsWorkspace, narrowed, "so nothing was changed")
 
-	return []string{otherWorkspaceWarning(sel.Thing())}
-}
-
-// warnIfElsewhere returns a warning if only other workspaces have a resource with this name.
-func warnIfElsewhere(ctx context.Context, store *resources.Store, resource notify.Thing) []string {
-	own, other, _ := store.Workspaces(ctx, resource) // ignore errors, because the request has already succeeded
-	if own || !other {
-		return nil
-	}
-
-	return []string{otherWorkspaceWarning(resource)}
-}
-
-func otherWorkspaceWarning(resource notify.Thing) string {
-	if resource.Workspace == "" {
-		return "nothing matches without a workspace, but notifications in a workspace have this about: add the parameter workspace"
-	}
-
-	return "nothing matches in this workspace, but notifications in another workspace, or without one, have this about: check that workspace is the same as when you published it"
+	return append(warnings, elsewhere...), err
 }

@@ -1,12 +1,14 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"time"
 
 	"herald/auth"
 	"herald/internal/inbox/history"
+	"herald/internal/inbox/resources"
 	"herald/internal/notify"
 	"herald/internal/publishing/schedule"
 	"herald/internal/redis/redisx"
@@ -25,15 +27,15 @@ var (
 
 // Schedule publishes scheduled notifications when they are due, and lets backends list and cancel them.
 // Cancellations are recorded in events, which may be nil.
-func Schedule(s *schedule.Scheduler, events *history.Log) module.Module {
-	api, guard := scheduleAPI{s, events}, module.Backend(auth.ScopePublish)
+func Schedule(s *schedule.Scheduler, events *history.Log, index *resources.Store) module.Module {
+	api, guard := scheduleAPI{s, events, index}, module.Backend(auth.ScopePublish)
 	return module.Module{
 		Run: s.Run, Wake: s.Look,
 		Routes: []module.Route{
 			{Pattern: "GET /users/:user/scheduled", Guard: guard, Handle: module.OfUser(api.list)},
 			{
 				Pattern: "DELETE /users/:user/scheduled", Guard: guard, Handle: module.OfUser(api.cancelKey),
-				Parameters: []string{"scheduleKey", "workspace"},
+				Parameters: withWorkspace("scheduleKey"),
 				Advice:     "this route cancels the scheduled notification with ?scheduleKey=, in the workspace that ?workspace= names",
 			},
 			{Pattern: "DELETE /scheduled/:id", Guard: guard, Handle: api.cancel, Slots: scheduledSlot},
@@ -55,6 +57,7 @@ func Schedule(s *schedule.Scheduler, events *history.Log) module.Module {
 type scheduleAPI struct {
 	scheduler *schedule.Scheduler
 	events    *history.Log
+	resources *resources.Store
 }
 
 func (a scheduleAPI) list(r module.Request, userID string) (any, error) {
@@ -114,19 +117,22 @@ func (a scheduleAPI) cancel(r module.Request) (any, error) {
 }
 
 func (a scheduleAPI) cancelKey(r module.Request, userID string) (any, error) {
-	keys, workspaces := r.Query("scheduleKey"), r.Query("workspace")
+	keys := r.Query("scheduleKey")
 	if len(keys) != 1 {
 		return nil, &notify.FieldError{Field: "scheduleKey", Problem: "is required, and may be given only once"}
 	}
-	if len(workspaces) > 1 {
-		return nil, &notify.FieldError{Field: "workspace", Problem: "may be given only once"}
+
+	err := notify.CheckScheduleKey(keys[0])
+	if err != nil {
+		return nil, err
 	}
 
-	workspace, err := "", notify.CheckScheduleKey(keys[0])
-	if err == nil && len(workspaces) == 1 {
-		workspace = workspaces[0]
-		err = notify.CheckWorkspace(workspace)
+	workspace, err := notify.OptionalWorkspace(r.Query("workspace"))
+	if err != nil {
+		return nil, err
 	}
+
+	omits, err := omitsWorkspace(r, workspace)
 	if err != nil {
 		return nil, err
 	}
@@ -136,10 +142,28 @@ func (a scheduleAPI) cancelKey(r module.Request, userID string) (any, error) {
 		a.events.Add(history.Event{What: history.Cancelled, UserID: userID, Ref: e.ID}.Labelled(e.Draft.Labels()))
 	}
 
+	if err == nil && omits {
+		err = a.checkCancellation(r.Context(), userID, keys[0], len(removed) > 0)
+	}
+
+	names := notify.Names{Workspace: workspace, ScheduleKey: keys[0]}
+
 	return struct {
 		Cancelled int `json:"cancelled"`
 		warned
-	}{min(len(removed), 1), warnOfUser(userID)}, err
+	}{min(len(removed), 1), warnOfUser(userID, names.Warnings()...)}, err
+}
+
+// checkCancellation fails if a cancellation without a workspace was meant for a workspace.
+func (a scheduleAPI) checkCancellation(ctx context.Context, userID, key string, found bool) error {
+	elsewhere, err := a.scheduler.HasKeyInWorkspace(ctx, userID, key)
+	if !elsewhere {
+		return err
+	}
+
+	removal := resources.Removal{Target: "cancel\n" + userID + "\n" + key, Found: found}
+
+	return requireWorkspace(ctx, a.resources, "the user has this scheduleKey only in a workspace, so nothing was canceled", removal)
 }
 
 // scheduledSlot returns the slot of the user in a scheduled notification's id.

@@ -133,11 +133,13 @@ func (a workspacesAPI) leave(r module.Request, id string) (any, error) {
 		return nil, err
 	}
 
+	warnings := append(notify.Names{Workspace: id}.Warnings(), topics.Doubts("topics", patterns...)...)
+
 	return struct {
 		Recalled   int `json:"recalled"`
 		TopicsLeft int `json:"topicsLeft"`
 		warned
-	}{recalled.Changed, left, warnOfUser(userID, topics.Doubts("topics", patterns...)...)}, a.Preferences.Leave(r.Context(), userID, id)
+	}{recalled.Changed, left, warnOfUser(userID, warnings...)}, a.Preferences.Leave(r.Context(), userID, id)
 }
 
 // topicPatterns parses ?topics=, which may be repeated. Each value is a topic's name, or a prefix followed by *.
