@@ -137,74 +137,17 @@ info:
     if it is valid. If the request also has stronger credentials, Herald ignores the short ID. To
     avoid this, use longer session IDs.
 
-    # Unsupported filters
+    # Unknown parameters
 
-    A request can look narrower than it is. For example, `DELETE /users/ana/devices?token=…` looks
-    as if it removes one device, but that route has no such filter and would remove all of them.
-    Herald therefore checks your backend's writes for
-    [parameters that look like filters](protocol.md#unsupported-filters) but that the route doesn't
-    support.
-
-    ## Requests that are rejected
-
-    A `DELETE` with a query parameter that the route doesn't know gets a 400, and nothing changes.
-    The exceptions are parameters that API gateways and HTTP libraries add:
-
-    - The names `_`, `_token`, `subscription-key`, `appkey` and `appname`.
-    - Names such as `trace_id` and `apiKey`, which have one of the words `trace`, `span`, `request`,
-      `req`, `correlation`, `idempotency`, `utm`, `cache`, `csrf`, `xsrf`, `authenticity`, `api`,
-      `access`, `auth`, `amz`, `redirect`, `return` and `reason`.
-
-    Herald also checks the body of a `DELETE`, and the query string of other writes. There, a
-    parameter gets a 400 if ignoring it would delete or mark more than you meant.
-
-    In this table, a *selection* is a parameter such as `ids[]`, `kind`, `olderThan` or `except`, or
-    a `userId` that names a different user. It counts even if its value is empty.
-
-    | Request | Rejected parameters |
-    |---|---|
-    | Erasing a user | A selection, `workspace`, `tenant`, `device`, `session` or `app`. |
-    | Deleting a contact | A selection, `workspace`, `tenant`, `email` or `phone`. |
-    | Deleting a topic | A selection, `workspace`, `tenant`, `email`, `phone`, `token`, `subscription` or `device`. |
-    | Deleting all of a user's devices, sessions or push subscriptions, or logging a user out everywhere | A selection, `workspace`, `tenant`, `device`, `session`, `app`, `token` or `ip`. |
-    | `POST /users/{user}/inbox/read` | A selection, `workspace` or `tenant`. Put filters in the body. |
-    | Deleting a user's notifications in a workspace, removing a user from a workspace, or deleting a workspace | A selection, including `about`. |
-    | Deleting or editing notifications by `about` | Any selection other than `ref`, `kind` and `workspace`. |
-    | Deleting a live resource, or denying a user every resource | A selection or `tenant`. Put `workspace` in the query. |
-    | Deleting one notification or a broadcast | A parameter that names a part of it, such as `channel` or `event`. |
-    | Deleting or editing a broadcast | A parameter that names some of its recipients, such as `userId`, `topic` or `except`. |
-    | Discarding messages | A selection or `workspace`. Put them in the body. |
-    | Pausing or resuming sending | A selection or `workspace`. A pause always applies to everything. |
-    | Resubscribing a user | A parameter that names a part, such as `channel`. Also `workspace`, which belongs in the body. |
-    | All of the above, every other `DELETE`, `POST /users/{user}/inbox/state`, and changing a topic's members | `dry_run` |
-
-    A path with an empty ID, such as `/users/ana/devices/`, gets a 404.
-
-    ## Requests that get a warning
-
-    In all other cases, the write succeeds, and `warnings` in the response names any ignored
-    parameter that looks like a filter. For example, `PUT /users/ana/contact?workspace=acme` sets
-    Ana's address for all workspaces, and warns you that it ignored `workspace`.
-
-    Requests that delete or edit notifications are stricter. Their `warnings` name every parameter
-    that they ignore, up to 100. So do those of canceling a scheduled notification, removing a user
-    from a workspace, and deleting a topic.
-
-    ## What counts as a filter
-
-    These rules apply to the body of a `DELETE`, and to other writes.
-
-    - Herald looks at the words in a parameter's name, so it doesn't catch a misspelled name.
-    - Names such as `_`, `trace_id`, `api_key` and `reason` aren't filters.
-    - A parameter isn't a filter if its value only repeats the path, the body or the credential.
-    - A parameter of any name can repeat the ID at the end of the path, unless the name refers to a
-      workspace or is `dry_run`. If that ID is a number, the name must be one such as `id` or `uid`.
-    - Herald also checks the fields of nested objects, except in objects that describe the request,
-      such as `actor` and `meta`.
+    A backend's write gets a 400 and changes nothing if it has
+    [a parameter that its route doesn't read](protocol.md#unknown-parameters). That covers the query
+    string, and the body of a route that takes none.
 
     The routes that users call with their own credentials ignore parameters that they don't support.
     The exception is `POST /inbox/read?workspace=`, which gets a 400 because that filter belongs in
     the body.
+
+    A path with an empty ID, such as `/users/ana/devices/`, gets a 404.
 servers:
   - url: http://127.0.0.1:3000
     description: A gateway on your machine, with the default settings
@@ -1477,6 +1420,7 @@ paths:
             The notification's workspace, which must match exactly. Leave it out only if the
             notification has no workspace.
           schema: {type: string, minLength: 1}
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200':
           description: The user has no waiting notification with this key any more.
@@ -1498,6 +1442,7 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     get:
@@ -1630,8 +1575,8 @@ paths:
       security:
         - apiKey: [publish]
         - jwt: [publish]
-        - apiKey: [presence]
-        - jwt: [presence]
+        - apiKey: [support]
+        - jwt: ['herald:support']
       parameters:
         - $ref: '#/components/parameters/After'
         - $ref: '#/components/parameters/Before'
@@ -1706,8 +1651,8 @@ paths:
       security:
         - apiKey: [publish]
         - jwt: [publish]
-        - apiKey: [presence]
-        - jwt: [presence]
+        - apiKey: [support]
+        - jwt: ['herald:support']
       parameters:
         - $ref: '#/components/parameters/Kind'
         - $ref: '#/components/parameters/WorkspaceParameter'
@@ -1821,11 +1766,13 @@ paths:
       parameters:
         - $ref: '#/components/parameters/MutedThingInQuery'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/Muted'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     delete:
@@ -1839,11 +1786,13 @@ paths:
       parameters:
         - $ref: '#/components/parameters/MutedThingInQuery'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/Unmuted'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /users/{user}/inbox/mutes/{about}:
@@ -1866,11 +1815,13 @@ paths:
         - jwt: [publish]
       parameters:
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/Muted'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     delete:
@@ -1885,11 +1836,13 @@ paths:
         - jwt: [publish]
       parameters:
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/Unmuted'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /live:
@@ -2021,11 +1974,13 @@ paths:
       parameters:
         - $ref: '#/components/parameters/LiveResource'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/LiveDenied'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /live/access:
@@ -2049,6 +2004,8 @@ paths:
       security:
         - apiKey: [live]
         - jwt: [live]
+      parameters:
+        - $ref: '#/components/parameters/NoWorkspace'
       requestBody:
         required: true
         content:
@@ -2060,6 +2017,10 @@ paths:
               properties:
                 about: {$ref: '#/components/schemas/LiveAbout'}
                 workspace: {$ref: '#/components/schemas/LiveWorkspace', x-omitempty: true}
+                noWorkspace:
+                  description: The same as the query parameter `noWorkspace`.
+                  type: [boolean, 'null']
+                  x-omitempty: true
                 allow:
                   type: [array, 'null']
                   maxItems: 1000
@@ -2114,6 +2075,7 @@ paths:
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '429': {$ref: '#/components/responses/LiveLimited'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
@@ -2171,6 +2133,7 @@ paths:
             none: {value: 'comment:9', summary: One comment}
         - $ref: '#/components/parameters/ThingKind'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       requestBody:
         description: |
           If the notification has its own email content, an edit replaces `html`, `text` and
@@ -2208,6 +2171,7 @@ paths:
         '403': {$ref: '#/components/responses/InsufficientScope'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
     delete:
@@ -2232,11 +2196,13 @@ paths:
         - $ref: '#/components/parameters/ThingRef'
         - $ref: '#/components/parameters/ThingKind'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/RecalledAbout'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /users/{user}/notifications:
@@ -2257,11 +2223,13 @@ paths:
         - $ref: '#/components/parameters/ThingRef'
         - $ref: '#/components/parameters/ThingKind'
         - $ref: '#/components/parameters/ThingWorkspace'
+        - $ref: '#/components/parameters/NoWorkspace'
       responses:
         '200': {$ref: '#/components/responses/RecalledAbout'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
+        '422': {$ref: '#/components/responses/WorkspaceRequired'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /users/{user}/notifications/{id}:
@@ -7458,6 +7426,14 @@ components:
         The workspace that the resource belongs to, which must match exactly. If you leave it out,
         the request applies only to the resource that has no workspace.
       schema: {type: string}
+    NoWorkspace:
+      name: noWorkspace
+      in: query
+      description: |
+        Set this to `true` if you mean no workspace, so that the request never gets
+        [`workspace_required`](workspaces.md#name-the-workspace-when-you-remove-something). It can't
+        be combined with `workspace`. On this route, an empty `workspace` gets a 400.
+      schema: {type: boolean}
     LiveResource:
       name: about
       in: query
@@ -8121,6 +8097,23 @@ components:
                 status: 415
                 detail: 'Content-Encoding is not supported: send the body uncompressed'
                 error: unsupported_encoding
+    WorkspaceRequired:
+      description: |
+        `workspace_required`: the request has no workspace, but its target exists
+        [only in workspaces](workspaces.md#name-the-workspace-when-you-remove-something). Add
+        `workspace`, or send `noWorkspace=true`. Nothing has changed in any workspace.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          examples:
+            workspace_required:
+              value:
+                type: about:blank
+                title: Unprocessable Entity
+                status: 422
+                detail: >-
+                  only notifications in workspaces have this about, so nothing was changed: add workspace, or send noWorkspace=true if you mean none
+                error: workspace_required
     IdempotencyMismatch:
       description: |
         `idempotency_mismatch`: this `Idempotency-Key` was already used for a different request.
@@ -10306,10 +10299,11 @@ components:
         For example, you get a warning in these cases:
 
         - A fallback uses a channel that isn't configured.
-        - The route has ignored a parameter that looks like a filter.
+        - A resource's name or a workspace begins or ends with a space.
         - A user ID contains a comma and isn't an LDAP name, or it begins or ends with a space or an
           invisible character. Herald checks this when you send a notification, save a contact,
-          preferences, device or session, add a user to a topic, or erase a user.
+          preferences, device or session, add a user to a topic, allow or deny a user, or erase a
+          user.
         - Your backend's `PATCH` turns a user's email on although they had unsubscribed or reported
           spam, or a `PUT` tries to.
       type: array
@@ -11089,6 +11083,7 @@ components:
             - unsupported_encoding
             - unsupported_media_type
             - upgrade_required
+            - workspace_required
         retryAfter:
           type: integer
           format: int64

@@ -282,12 +282,10 @@ type RecallOptions struct {
 	WholeGroup bool
 }
 
-// asRecall always sends "only", because a gateway of release 0.13.0 would otherwise remove the whole group.
 func asRecall(r request, options ...RecallOptions) request {
-	r.query = url.Values{"only": {"event"}}
 	for _, o := range options {
 		if o.WholeGroup {
-			r.query.Set("only", "group")
+			r.query = url.Values{"only": {"group"}}
 		}
 	}
 
@@ -381,7 +379,7 @@ type InboxFilter struct {
 // It returns an iterator over the notifications, newest first. If you set After, the oldest comes
 // first.
 //
-// The API key needs the scope "publish" or "presence".
+// The API key needs the scope "publish" or "support".
 func (c *Client) ListInbox(ctx context.Context, userID string, f InboxFilter) iter.Seq2[InboxItem, error] {
 	r := to("GET", "users", userID, "inbox")
 	r.query = Selection{Workspace: f.Workspace, Kinds: f.Kinds, Kind: f.Kind}.query()
@@ -452,7 +450,7 @@ type InboxCounts struct {
 //
 // It returns the total, and the counts for each kind and workspace.
 //
-// The API key needs the scope "publish" or "presence".
+// The API key needs the scope "publish" or "support".
 func (c *Client) CountInbox(ctx context.Context, userID string, s Selection) (InboxCounts, error) {
 	r := to("GET", "users", userID, "inbox", "counts")
 	r.query = s.query()

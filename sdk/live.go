@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/url"
 	"time"
 )
 
@@ -67,6 +68,10 @@ type LiveAccess struct {
 	// The resource's workspace. The same name in another workspace, or in none, is another resource.
 	Workspace string `json:"workspace,omitzero"`
 
+	// Says that the resource has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool `json:"noWorkspace,omitzero"`
+
 	// The users who may watch the resource.
 	Allow []string `json:"allow,omitzero"`
 
@@ -117,7 +122,7 @@ func (c *Client) ChangeLiveAccess(ctx context.Context, access LiveAccess) (LiveA
 	}
 
 	// The grant's time is up, but the denial still gets all of its retries.
-	_, err = c.ChangeLiveAccess(ctx, LiveAccess{About: access.About, Workspace: access.Workspace, Deny: access.Deny})
+	_, err = c.ChangeLiveAccess(ctx, LiveAccess{About: access.About, Workspace: access.Workspace, NoWorkspace: access.NoWorkspace, Deny: access.Deny})
 	if err != nil {
 		return result, err
 	}
@@ -130,6 +135,10 @@ type LiveOptions struct {
 	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
 	// no workspace.
 	Workspace string
+
+	// Says that the resource has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool
 }
 
 // LiveState is the current state of a live resource.
@@ -177,7 +186,7 @@ func (c *Client) DeleteLive(ctx context.Context, about string, o LiveOptions) er
 func (o LiveOptions) request(method, about string) request {
 	r := to(method, "live")
 	r.alwaysFound = true
-	r.query = Selection{Workspace: o.Workspace, About: []string{about}}.query()
+	r.query = withWorkspace(url.Values{"about": {about}}, o.Workspace, o.NoWorkspace && method == "DELETE")
 
 	return r
 }

@@ -23,6 +23,10 @@ type RecallFilter struct {
 	// no workspace.
 	Workspace string
 
+	// Says that the resource has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool
+
 	// Selects these kinds. A final "*" matches every kind that starts with the text before it. An
 	// empty list is rejected, but nil selects all kinds.
 	Kinds []string
@@ -38,6 +42,10 @@ type UpdateFilter struct {
 	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
 	// no workspace.
 	Workspace string
+
+	// Says that the resource has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool
 
 	// Selects these kinds. A final "*" matches every kind that starts with the text before it. An
 	// empty list is rejected, but nil selects all kinds.
@@ -98,7 +106,7 @@ func (c *Client) RecallAboutForUser(ctx context.Context, userID, about string, f
 func (c *Client) UpdateAbout(ctx context.Context, about, ref string, message any, f UpdateFilter) (int, error) {
 	r := to("PATCH", "notifications")
 	r.wait = allUsersWait
-	filter := RecallFilter{Ref: &ref, Workspace: f.Workspace, Kinds: f.Kinds, Kind: f.Kind}
+	filter := RecallFilter{Ref: &ref, Workspace: f.Workspace, NoWorkspace: f.NoWorkspace, Kinds: f.Kinds, Kind: f.Kind}
 	changed, err := c.changeAbout(ctx, r, about, filter, editBody(message))
 
 	return changed.Updated, err
@@ -112,12 +120,24 @@ func (c *Client) changeAbout(ctx context.Context, r request, about string, f Rec
 	}
 
 	r.alwaysFound = true
-	r.query = Selection{Workspace: f.Workspace, Kinds: withKind(f.Kinds, f.Kind), About: []string{about}}.query()
+	r.query = withWorkspace(url.Values{"about": {about}, "kind": withKind(f.Kinds, f.Kind)}, f.Workspace, f.NoWorkspace)
 	if f.Ref != nil {
 		r.query.Set("ref", *f.Ref)
 	}
 
 	return call[changeCounts](ctx, c, r, body)
+}
+
+// withWorkspace adds to the query of a removal its workspace, or that it means none.
+func withWorkspace(query url.Values, workspace string, noWorkspace bool) url.Values {
+	if workspace != "" {
+		query.Set("workspace", workspace)
+	}
+	if noWorkspace {
+		query.Set("noWorkspace", "true")
+	}
+
+	return query
 }
 
 // withKind returns kinds with *kind appended, or unchanged if kind is nil. An empty string is appended too, so that the
@@ -135,6 +155,10 @@ type MuteOptions struct {
 	// The resource's workspace, which must match exactly. Leave it empty only if the resource has
 	// no workspace.
 	Workspace string
+
+	// Says that the resource has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool
 }
 
 // Mute mutes a resource for a user, so that Herald skips their notifications about it.
@@ -163,10 +187,7 @@ func (c *Client) Unmute(ctx context.Context, userID, about string, o MuteOptions
 func (c *Client) setMute(ctx context.Context, method, userID, about string, o MuteOptions) error {
 	r := to(method, "users", userID, "inbox", "mutes")
 	r.alwaysFound = true
-	r.query = url.Values{"about": {about}}
-	if o.Workspace != "" {
-		r.query.Set("workspace", o.Workspace)
-	}
+	r.query = withWorkspace(url.Values{"about": {about}}, o.Workspace, o.NoWorkspace)
 
 	return c.do(ctx, r, nil)
 }

@@ -91,6 +91,10 @@ type ScheduleKeyOptions struct {
 	// The notification's workspace, which must match exactly. Leave it empty only if the
 	// notification has no workspace.
 	Workspace string
+
+	// Says that the notification has no workspace. Without it, the call fails with the code
+	// "workspace_required" if the name is in use only in workspaces.
+	NoWorkspace bool
 }
 
 // CancelScheduledByKey cancels the user's waiting notification that has a ScheduleKey.
@@ -102,10 +106,7 @@ type ScheduleKeyOptions struct {
 func (c *Client) CancelScheduledByKey(ctx context.Context, userID, scheduleKey string, o ScheduleKeyOptions) (bool, error) {
 	r := to("DELETE", "users", userID, "scheduled")
 	r.alwaysFound = true
-	r.query = url.Values{"scheduleKey": {scheduleKey}}
-	if o.Workspace != "" {
-		r.query.Set("workspace", o.Workspace)
-	}
+	r.query = withWorkspace(url.Values{"scheduleKey": {scheduleKey}}, o.Workspace, o.NoWorkspace)
 
 	result, err := call[struct{ Cancelled int }](ctx, c, r, nil)
 

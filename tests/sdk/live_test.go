@@ -19,12 +19,15 @@ func liveRoutes(s *scene, user string) {
 	access := obj{"about": about, "workspace": "acme", "allow": list{user, other}, "deny": list{other}, "ttl": 600, "viewers": true}
 	s.ok("changeLiveAccess", access).is(obj{"ok": true, "seq": seq, "refused": list{other}})
 
+	s.ok("changeLiveAccess", obj{"about": about, "noWorkspace": true, "deny": list{other}})
+	s.fails("workspace_required", "deleteLive", about)
+
 	s.ok("revokeLiveAccess", user, acme)
 	s.ok("changeLiveAccess", obj{"about": about, "allow": list{user}}).is(obj{"seq": 0, "refused": list{}})
 	s.ok("revokeLiveAccess", user)
 	s.ok("changeLiveAccess", obj{"about": about, "allow": list{user}}).is(obj{"refused": list{user}})
 
-	s.ok("deleteLive", about)
+	s.ok("deleteLive", about, with{"noWorkspace": true})
 	s.ok("getLive", about, acme).is(obj{"seq": seq})
 	s.ok("deleteLive", about, acme)
 	s.ok("getLive", about, acme).is(obj{"seq": 0, "message": nil})

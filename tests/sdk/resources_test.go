@@ -26,7 +26,13 @@ func thingRoutes(s *scene, user string) {
 	s.ok("countInbox", user, with{"about": list{about, "absent"}}).is(obj{"unread": 3, "about": obj{about: 2, "absent": nil}})
 
 	s.ok("updateAbout", about, "b", "edited", with{"workspace": "acme", "kinds": list{"comm*"}}).is(2)
-	s.ok("recallAbout", about).is(0) // another workspace's
+	s.fails("workspace_required", "recallAbout", about)
+	none := with{"noWorkspace": true}
+	s.ok("recallAbout", about, none).is(0)
+	s.ok("recallAboutForUser", user, about, none).is(0)
+	s.ok("updateAbout", about, "b", "edited", none).is(0)
+	s.ok("mute", user, about, none)
+	s.ok("unmute", user, about, none)
 	s.ok("recallAbout", about, with{"ref": "a", "workspace": "acme", "kinds": list{"comment"}}).is(2)
 	s.ok("recallAboutForUser", user, about, with{"ref": "c", "workspace": "acme", "kinds": list{"comment"}}).is(1)
 	s.stored(user).is(list{"edited", "unrelated"})

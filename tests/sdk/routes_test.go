@@ -29,9 +29,11 @@ func everyRoute(s *scene) {
 	userRoutes(s, user)
 	logoutRoutes(s, user+"-logout")
 	sendingRoutes(s, user+"-flooded")
-	// `type` is another name of `kind`. The SDKs add a mark's `kind` to its `kinds`, and name a muted resource in the query.
+	// `type` is another name of `kind`. The SDKs add a mark's `kind` to its `kinds`, name a muted resource in the query,
+	// and put a denial's `noWorkspace` into its body.
 	value{s.T, convert[any](unused(s.sent(-1)))}.is(list{
-		"markReadForUser.kind", "muteForUser", "muteForUser?workspace", "publish.type", "unmuteForUser", "unmuteForUser?workspace",
+		"changeLiveAccess?noWorkspace", "markReadForUser.kind", "muteForUser", "muteForUser?noWorkspace", "muteForUser?workspace", "publish.type",
+		"unmuteForUser", "unmuteForUser?noWorkspace", "unmuteForUser?workspace",
 	})
 }
 
@@ -72,7 +74,8 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("notify", obj{"userId": user, "message": 5, "delay": 3600, "scheduleKey": "a&b", "workspace": "w"})
 	s.ok("notify", obj{"userId": user, "message": 6, "delay": 7200, "scheduleKey": "a&b", "workspace": "w"})
 	s.ok("listScheduled", user).is(list{obj{"message": 6, "scheduleKey": "a&b"}})
-	s.ok("cancelScheduledByKey", user, "a&b").is(false)
+	s.fails("workspace_required", "cancelScheduledByKey", user, "a&b")
+	s.ok("cancelScheduledByKey", user, "a&b", with{"noWorkspace": true}).is(false)
 	s.ok("cancelScheduledByKey", user, "a&b", with{"workspace": "w"}).is(true)
 	s.pagedOnce(`{"scheduled":[],"next":"`+fmt.Sprint(scheduled)+`"}`, "listScheduled", user).is(list{})
 }
@@ -294,24 +297,23 @@ func badOptions(s *scene) {
 	s.ok("getPresence", "options")
 }
 
-// Gateways of release 0.13.0 remove the whole group unless a recall has only=event.
 func recallScopes(s *scene) {
 	for _, c := range []struct {
 		method, want string
 		args         []any
 	}{
-		{"recallNotification", "event", []any{"ana", 1}},
-		{"recallEvent", "event", []any{"ana", 1}},
-		{"recallBroadcast", "event", []any{"b"}},
-		{"recallBroadcastEvent", "event", []any{"b"}},
-		{"recallNotification", "group", []any{"ana", 1, with{"wholeGroup": true}}},
-		{"recallBroadcast", "group", []any{"b", with{"wholeGroup": true}}},
+		{"recallNotification", "", []any{"ana", 1}},
+		{"recallEvent", "", []any{"ana", 1}},
+		{"recallBroadcast", "", []any{"b"}},
+		{"recallBroadcastEvent", "", []any{"b"}},
+		{"recallNotification", "only=group", []any{"ana", 1, with{"wholeGroup": true}}},
+		{"recallBroadcast", "only=group", []any{"b", with{"wholeGroup": true}}},
 	} {
 		s.allowInvalid()
 		s.fails("not_found", c.method, c.args...)
 
-		if got := fmt.Sprint(s.sent(1)[0].url); !strings.HasSuffix(got, "?only="+c.want) {
-			s.Errorf("%s sends %s, want only=%s", c.method, got, c.want)
+		if got := s.sent(1)[0].url.RawQuery; got != c.want {
+			s.Errorf("%s sends the query %q, want %q", c.method, got, c.want)
 		}
 	}
 }

@@ -555,6 +555,7 @@ class Herald:
         *,
         ref: str | int = _ALL_EVENTS,
         workspace: str | int | None = None,
+        no_workspace: bool = False,
         kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
@@ -571,6 +572,8 @@ class Herald:
                 is rejected.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
             kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
                 rejected.
             kinds: Selects these kinds. A final `*` matches every kind that starts with the text
@@ -583,8 +586,8 @@ class Herald:
         Example:
             herald.recall_about("issue:17", ref="comment:9", workspace="acme")
         """
-        path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
-        call = Call("DELETE", path, wait=_ALL_USERS_WAIT, always_found=True)
+        query = _thing_search(about, ref, workspace, no_workspace, with_kind(kinds, kind))
+        call = Call("DELETE", "/notifications" + query, wait=_ALL_USERS_WAIT, always_found=True)
         return int(self._transport.send(call)["recalled"])
 
     def recall_about_for_user(
@@ -594,6 +597,7 @@ class Herald:
         *,
         ref: str | int = _ALL_EVENTS,
         workspace: str | int | None = None,
+        no_workspace: bool = False,
         kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
     ) -> int:
@@ -609,6 +613,8 @@ class Herald:
                 is rejected.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
             kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
                 rejected.
             kinds: Selects these kinds. A final `*` matches every kind that starts with the text
@@ -617,7 +623,7 @@ class Herald:
         Returns:
             The number of notifications that were recalled.
         """
-        query = _thing_search(about, ref, workspace, with_kind(kinds, kind))
+        query = _thing_search(about, ref, workspace, no_workspace, with_kind(kinds, kind))
         call = Call("DELETE", _path("users", user_id, "notifications") + query, always_found=True)
         return int(self._transport.send(call)["recalled"])
 
@@ -628,6 +634,7 @@ class Herald:
         message: Any,
         *,
         workspace: str | int | None = None,
+        no_workspace: bool = False,
         kind: str = OMITTED,
         kinds: Sequence[str] | None = None,
         email: schema.Email | None = None,
@@ -645,6 +652,8 @@ class Herald:
             message: The new message, which replaces the whole old one.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
             kind: Selects one kind, in addition to those in `kinds`. An empty string or `None` is
                 rejected.
             kinds: Selects these kinds. A final `*` matches every kind that starts with the text
@@ -661,12 +670,18 @@ class Herald:
 
             herald.update_about("issue:17", "comment:9", message, workspace="acme")
         """
-        path = "/notifications" + _thing_search(about, ref, workspace, with_kind(kinds, kind))
-        call = Call("PATCH", path, encode(_edit(message, email)), wait=_ALL_USERS_WAIT)
+        query = _thing_search(about, ref, workspace, no_workspace, with_kind(kinds, kind))
+        body = encode(_edit(message, email))
+        call = Call("PATCH", "/notifications" + query, body, wait=_ALL_USERS_WAIT)
         return int(self._transport.send(call)["updated"])
 
     def mute(
-        self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
+        self,
+        user_id: UserId,
+        about: str | int,
+        *,
+        workspace: str | int | None = None,
+        no_workspace: bool = False,
     ) -> None:
         """Mutes a resource for a user, so that Herald skips their notifications about it.
 
@@ -680,14 +695,21 @@ class Herald:
             about: Your name for the resource, such as `issue:17`.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
 
         Example:
             herald.mute("ana", "issue:17", workspace="acme")
         """
-        self._set_mute("PUT", user_id, about, workspace)
+        self._set_mute("PUT", user_id, about, _where(workspace, no_workspace))
 
     def unmute(
-        self, user_id: UserId, about: str | int, *, workspace: str | int | None = None
+        self,
+        user_id: UserId,
+        about: str | int,
+        *,
+        workspace: str | int | None = None,
+        no_workspace: bool = False,
     ) -> None:
         """Unmutes a resource, so that the user gets notifications about it again.
 
@@ -698,15 +720,17 @@ class Herald:
             about: Your name for the resource, such as `issue:17`.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
         """
-        self._set_mute("DELETE", user_id, about, workspace)
+        self._set_mute("DELETE", user_id, about, _where(workspace, no_workspace))
 
     def _set_mute(
-        self, method: str, user_id: UserId, about: str | int, workspace: str | int | None
+        self, method: str, user_id: UserId, about: str | int, where: Mapping[str, object]
     ) -> None:
         """Names the thing in the query, which proxies leave alone."""
         path = _path("users", user_id, "inbox", "mutes")
-        query = _search({"about": about, "workspace": workspace})
+        query = _search({"about": about, **where})
 
         self._transport.send(Call(method, path + query, always_found=True))
 
@@ -798,7 +822,9 @@ class Herald:
 
         return cast(schema.LiveState, self._send("GET", path))
 
-    def delete_live(self, about: str | int, *, workspace: str | int | None = None) -> None:
+    def delete_live(
+        self, about: str | int, *, workspace: str | int | None = None, no_workspace: bool = False
+    ) -> None:
         """Deletes a resource's live update, and denies all users. For ten seconds, Herald also
         refuses new grants for the resource.
 
@@ -808,8 +834,11 @@ class Herald:
             about: Your name for the resource, such as `ticket:17`.
             workspace: The resource's workspace, which must match exactly. Leave it out only if the
                 resource has no workspace.
+            no_workspace: Says that the resource has no workspace. Without it, the call fails with
+                the code `workspace_required` if the name is in use only in workspaces.
         """
-        path = "/live" + _search(resource_query(about, workspace))
+        query = {**resource_query(about, workspace), "noWorkspace": no_workspace or None}
+        path = "/live" + _search(query)
 
         self._transport.send(Call("DELETE", path, always_found=True))
 
@@ -867,7 +896,12 @@ class Herald:
         self._send("DELETE", _path("scheduled", id))
 
     def cancel_scheduled_by_key(
-        self, user_id: UserId, schedule_key: str | int, *, workspace: str | int | None = None
+        self,
+        user_id: UserId,
+        schedule_key: str | int,
+        *,
+        workspace: str | int | None = None,
+        no_workspace: bool = False,
     ) -> bool:
         """Cancels the user's waiting notification that has a `scheduleKey`.
 
@@ -877,6 +911,8 @@ class Herald:
             user_id: The user's ID.
             schedule_key: The notification's `scheduleKey`.
             workspace: The notification's workspace, which must match exactly.
+            no_workspace: Says that the notification has no workspace. Without it, the call fails
+                with the code `workspace_required` if the name is in use only in workspaces.
 
         Returns:
             Whether such a notification was waiting. After a retry, that covers only the last
@@ -885,7 +921,7 @@ class Herald:
         Example:
             herald.cancel_scheduled_by_key("ana", "reminder:booking-17")
         """
-        query = _search({"scheduleKey": schedule_key, "workspace": workspace})
+        query = _search({"scheduleKey": schedule_key, **_where(workspace, no_workspace)})
         call = Call("DELETE", _path("users", user_id, "scheduled") + query, always_found=True)
 
         return bool(self._transport.send(call)["cancelled"])
@@ -910,7 +946,7 @@ class Herald:
         Every item has `read` and `archived`. Archived notifications are listed only if you ask for
         them.
 
-        The API key needs the scope `publish` or `presence`.
+        The API key needs the scope `publish` or `support`.
 
         Args:
             user_id: The user's ID.
@@ -965,7 +1001,7 @@ class Herald:
     ) -> schema.InboxCounts:
         """Counts a user's unread notifications.
 
-        The API key needs the scope `publish` or `presence`.
+        The API key needs the scope `publish` or `support`.
 
         Args:
             user_id: The user's ID.
@@ -1765,8 +1801,11 @@ class Herald:
 
 
 def _only(whole_group: bool) -> str:
-    # Without "only", a gateway of release 0.13.0 would remove the whole group.
-    return "?only=group" if whole_group else "?only=event"
+    return "?only=group" if whole_group else ""
+
+
+def _where(workspace: object, no_workspace: bool) -> dict[str, object]:
+    return {"workspace": workspace, "noWorkspace": no_workspace or None}
 
 
 def _edit(message: Any, email: schema.Email | None) -> dict[str, Any]:
@@ -1792,9 +1831,11 @@ def _search(query: Mapping[str, object]) -> str:
     return f"?{text}" if text else ""
 
 
-def _thing_search(about: object, ref: object, workspace: object, kinds: object) -> str:
+def _thing_search(
+    about: object, ref: object, workspace: object, no_workspace: bool, kinds: object
+) -> str:
     """Returns the query of a recall or an edit. It rejects a filter that a query would drop."""
-    query = {"about": about, "ref": ref, "kind": kinds, "workspace": workspace}
+    query = {"about": about, "ref": ref, "kind": kinds, **_where(workspace, no_workspace)}
     if ref is _ALL_EVENTS:
         del query["ref"]
 

@@ -14,6 +14,8 @@ from .schema import LiveAccess
 # A denial refuses new grants for ten seconds, so a grant that arrived later could undo it.
 _GRANT_SECONDS = 5
 
+_DENIAL_FIELDS = ("about", "workspace", "noWorkspace", "deny")
+
 
 def change_access(transport: Transport, access: LiveAccess) -> Any:
     body: dict[str, Any] = dict(access)
@@ -29,7 +31,7 @@ def change_access(transport: Transport, access: LiveAccess) -> Any:
     except HeraldError as error:
         # The grant's time is up, but the denial still gets all of its retries.
         if error.retryable and body.get("deny"):
-            denial = {name: body[name] for name in ("about", "workspace", "deny") if name in body}
+            denial = {name: body[name] for name in _DENIAL_FIELDS if name in body}
             transport.send(Call("POST", "/live/access", encode(denial)))
         raise
 

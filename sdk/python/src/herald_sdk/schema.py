@@ -1670,6 +1670,10 @@ class LiveAccess(_LiveResource, total=False):
     """The resource's workspace. The same name in another workspace, or in none, is another
     resource.
     """
+    noWorkspace: bool
+    """Says that the resource has no workspace. Without it, the call fails with the code
+    `workspace_required` if the name is in use only in workspaces.
+    """
     allow: Iterable[UserId]
     """The users who may watch the resource."""
     deny: Iterable[UserId]

@@ -211,10 +211,10 @@ function kindsOf({ kind, kinds }) {
   return kind == null ? kinds : [kinds ?? [], kind].flat();
 }
 function thingQuery(about, filter, others) {
-  checkFilter(filter, ["kind", "kinds", "workspace", ...others]);
+  checkFilter(filter, ["kind", "kinds", "workspace", "noWorkspace", ...others]);
   checkNames({ about });
   if (filter.kinds?.length === 0) throw new HeraldError("bad_request", "kinds must not be empty");
-  return { about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace };
+  return { about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace, noWorkspace: filter.noWorkspace || void 0 };
 }
 
 // src/server/live.ts
@@ -226,26 +226,27 @@ function updateLive(transport, update, signal) {
 }
 async function changeLiveAccess(transport, access, signal) {
   const call = { method: "POST", path: "/live/access", body: encode(access), signal };
-  const { about, workspace, allow, deny } = JSON.parse(call.body);
+  const { about, workspace, noWorkspace, allow, deny } = JSON.parse(call.body);
   if (!allow?.length) return transport.send(call);
   try {
     return await transport.send({ ...call, limitMs: GRANT_LIMIT_MS });
   } catch (error) {
     if (deny?.length && error instanceof HeraldError && error.retryable) {
-      await transport.send({ ...call, body: encode({ about, workspace, deny }) });
+      await transport.send({ ...call, body: encode({ about, workspace, noWorkspace, deny }) });
     }
     throw error;
   }
 }
 function resourceQuery(about, where) {
   checkNames({ about });
-  return { about, ...workspaceQuery(where, where?.workspace != null) };
+  checkFilter(where, ["workspace", "noWorkspace"]);
+  return { about, ...workspaceQuery(where, where.workspace != null) };
 }
 function filterQuery(filter) {
-  return workspaceQuery(filter, "workspace" in Object(filter));
+  checkFilter(filter, ["workspace"]);
+  return workspaceQuery(filter, "workspace" in filter);
 }
 function workspaceQuery(filter, given) {
-  checkFilter(filter, ["workspace"]);
   if (!given) return {};
   const { workspace } = filter;
   const valid = typeof workspace === "string" || typeof workspace === "bigint" || Number.isSafeInteger(workspace);
@@ -833,7 +834,7 @@ var Herald = class {
    * @param id The ID that `notify` returned for the event.
    */
   async recallEvent(userId, id, options) {
-    await this.#send("DELETE", path`/users/${userId}/notifications/${id}?only=event`, options);
+    await this.#send("DELETE", path`/users/${userId}/notifications/${id}`, options);
   }
   /**
    * Recalls (deletes) all of a user's notifications in one workspace, including archived and
@@ -952,8 +953,8 @@ var Herald = class {
   /** Names the thing in the query, which proxies leave alone. */
   async #setMute(method, userId, about, where, options) {
     checkNames({ about });
-    const { workspace } = this.#transport.checked(where, ["workspace"]);
-    const target = path`/users/${userId}/inbox/mutes` + search({ about, workspace });
+    const { workspace, noWorkspace } = this.#transport.checked(where, ["workspace", "noWorkspace"]);
+    const target = path`/users/${userId}/inbox/mutes` + search({ about, workspace, noWorkspace: noWorkspace || void 0 });
     await this.#transport.send({ method, path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /**
@@ -1038,7 +1039,7 @@ var Herald = class {
    * @param where Names the resource's workspace.
    */
   async deleteLive(about, where = {}, options) {
-    const target = `/live${search(resourceQuery(about, where))}`;
+    const target = `/live${search({ ...resourceQuery(about, where), noWorkspace: where.noWorkspace || void 0 })}`;
     await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
   }
   /**
@@ -1105,8 +1106,8 @@ var Herald = class {
    * ```
    */
   async cancelScheduledByKey(userId, scheduleKey, where = {}, options) {
-    const { workspace } = this.#transport.checked(where, ["workspace"]);
-    const target = path`/users/${userId}/scheduled` + search({ scheduleKey, workspace });
+    const { workspace, noWorkspace } = this.#transport.checked(where, ["workspace", "noWorkspace"]);
+    const target = path`/users/${userId}/scheduled` + search({ scheduleKey, workspace, noWorkspace: noWorkspace || void 0 });
     const result = await this.#transport.send({ method: "DELETE", path: target, alwaysFound: true, signal: this.#signalOf(options) });
     return result.cancelled > 0;
   }
@@ -1116,7 +1117,7 @@ var Herald = class {
    * Every item has `read` and `archived`. Archived notifications are listed only if you ask for
    * them.
    *
-   * The API key needs the scope `publish` or `presence`.
+   * The API key needs the scope `publish` or `support`.
    *
    * @param userId The user's ID.
    * @param filter Selects the notifications to list.
@@ -1140,7 +1141,7 @@ var Herald = class {
   /**
    * Counts a user's unread notifications.
    *
-   * The API key needs the scope `publish` or `presence`.
+   * The API key needs the scope `publish` or `support`.
    *
    * @param userId The user's ID.
    * @param filter Selects a workspace or some kinds, and can ask for counts by resource.
@@ -1605,7 +1606,7 @@ var Herald = class {
    * @param id The value of `broadcast` in the notification's receipt.
    */
   async recallBroadcastEvent(id, options) {
-    await this.#send("DELETE", path`/broadcasts/${id}?only=event`, options);
+    await this.#send("DELETE", path`/broadcasts/${id}`, options);
   }
   /**
    * Creates a gateway session, which logs a user in to Herald.
@@ -1819,7 +1820,7 @@ var Herald = class {
   }
   #recall(target, options) {
     const { wholeGroup, signal } = this.#transport.checked(options, ["wholeGroup", "signal"]) ?? {};
-    return this.#send("DELETE", target + search({ only: wholeGroup ? "group" : "event" }), { signal });
+    return this.#send("DELETE", target + (wholeGroup ? "?only=group" : ""), { signal });
   }
   #edit(target, message, options) {
     const { email, signal } = this.#transport.checked(options, ["email", "signal"]) ?? {};

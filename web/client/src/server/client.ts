@@ -15,7 +15,7 @@ import type {
   ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
 import {ALL_USERS_WAIT_MS, checkFilter, checkNames, kindsOf, thingQuery} from './things.js';
-import type {MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter} from './things.js';
+import type {MuteFilter, MuteOptions, Name, RecallFilter, ScheduleKeyOptions, UpdateFilter} from './things.js';
 import {Transport} from './transport.js';
 import type {CallOptions, Options} from './transport.js';
 
@@ -505,7 +505,7 @@ export class Herald {
    * @param id The ID that `notify` returned for the event.
    */
   async recallEvent(userId: UserId, id: number, options?: CallOptions): Promise<void> {
-    await this.#send('DELETE', path`/users/${userId}/notifications/${id}?only=event`, options);
+    await this.#send('DELETE', path`/users/${userId}/notifications/${id}`, options);
   }
 
   /**
@@ -633,8 +633,8 @@ export class Herald {
   /** Names the thing in the query, which proxies leave alone. */
   async #setMute(method: string, userId: UserId, about: Name, where: MuteOptions, options?: CallOptions): Promise<void> {
     checkNames({about});
-    const {workspace} = this.#transport.checked(where, ['workspace']);
-    const target = path`/users/${userId}/inbox/mutes` + search({about, workspace});
+    const {workspace, noWorkspace} = this.#transport.checked(where, ['workspace', 'noWorkspace']);
+    const target = path`/users/${userId}/inbox/mutes` + search({about, workspace, noWorkspace: noWorkspace || undefined});
 
     await this.#transport.send({method, path: target, alwaysFound: true, signal: this.#signalOf(options)});
   }
@@ -726,7 +726,7 @@ export class Herald {
    * @param where Names the resource's workspace.
    */
   async deleteLive(about: Name, where: LiveOptions = {}, options?: CallOptions): Promise<void> {
-    const target = `/live${search(resourceQuery(about, where))}`;
+    const target = `/live${search({...resourceQuery(about, where), noWorkspace: where.noWorkspace || undefined})}`;
 
     await this.#transport.send({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)});
   }
@@ -798,10 +798,10 @@ export class Herald {
    * await herald.cancelScheduledByKey('ana', 'reminder:booking-17');
    * ```
    */
-  async cancelScheduledByKey(userId: UserId, scheduleKey: Name, where: {workspace?: string | number} = {}, options?: CallOptions): Promise<boolean> {
-    const {workspace} = this.#transport.checked(where, ['workspace']);
+  async cancelScheduledByKey(userId: UserId, scheduleKey: Name, where: ScheduleKeyOptions = {}, options?: CallOptions): Promise<boolean> {
+    const {workspace, noWorkspace} = this.#transport.checked(where, ['workspace', 'noWorkspace']);
 
-    const target = path`/users/${userId}/scheduled` + search({scheduleKey, workspace});
+    const target = path`/users/${userId}/scheduled` + search({scheduleKey, workspace, noWorkspace: noWorkspace || undefined});
     const result = await this.#transport.send<{cancelled: number}>({method: 'DELETE', path: target, alwaysFound: true, signal: this.#signalOf(options)});
 
     return result.cancelled > 0;
@@ -813,7 +813,7 @@ export class Herald {
    * Every item has `read` and `archived`. Archived notifications are listed only if you ask for
    * them.
    *
-   * The API key needs the scope `publish` or `presence`.
+   * The API key needs the scope `publish` or `support`.
    *
    * @param userId The user's ID.
    * @param filter Selects the notifications to list.
@@ -838,7 +838,7 @@ export class Herald {
   /**
    * Counts a user's unread notifications.
    *
-   * The API key needs the scope `publish` or `presence`.
+   * The API key needs the scope `publish` or `support`.
    *
    * @param userId The user's ID.
    * @param filter Selects a workspace or some kinds, and can ask for counts by resource.
@@ -1341,7 +1341,7 @@ export class Herald {
    * @param id The value of `broadcast` in the notification's receipt.
    */
   async recallBroadcastEvent(id: string, options?: CallOptions): Promise<void> {
-    await this.#send('DELETE', path`/broadcasts/${id}?only=event`, options);
+    await this.#send('DELETE', path`/broadcasts/${id}`, options);
   }
 
   /**
@@ -1576,8 +1576,7 @@ export class Herald {
   #recall(target: string, options?: RecallOptions) {
     const {wholeGroup, signal} = this.#transport.checked(options, ['wholeGroup', 'signal']) ?? {};
 
-    // Without "only", a gateway of release 0.13.0 would remove the whole group.
-    return this.#send('DELETE', target + search({only: wholeGroup ? 'group' : 'event'}), {signal});
+    return this.#send('DELETE', target + (wholeGroup ? '?only=group' : ''), {signal});
   }
 
   #edit(target: string, message: unknown, options?: UpdateOptions) {

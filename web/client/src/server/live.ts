@@ -12,6 +12,11 @@ export interface LiveOptions {
    * workspace.
    */
   workspace?: Name;
+  /**
+   * Says that the resource has no workspace. Without it, the call fails with the code
+   * `workspace_required` if the name is in use only in workspaces.
+   */
+  noWorkspace?: boolean;
 }
 
 /** A selection of resources for `revokeLiveAccess`. An unknown field is an error. */
@@ -36,7 +41,7 @@ export function updateLive(transport: Transport, update: LiveUpdate, signal?: Ab
 
 export async function changeLiveAccess(transport: Transport, access: LiveAccess, signal?: AbortSignal): Promise<LiveAccessResult> {
   const call = {method: 'POST', path: '/live/access', body: encode(access), signal};
-  const {about, workspace, allow, deny} = JSON.parse(call.body) as LiveAccess; // a Set is now an array
+  const {about, workspace, noWorkspace, allow, deny} = JSON.parse(call.body) as LiveAccess; // a Set is now an array
   if (!allow?.length) return transport.send(call);
 
   try {
@@ -44,7 +49,7 @@ export async function changeLiveAccess(transport: Transport, access: LiveAccess,
   } catch (error) {
     // The grant's time is up, but the denial still gets all of its retries.
     if (deny?.length && error instanceof HeraldError && error.retryable) {
-      await transport.send({...call, body: encode({about, workspace, deny})});
+      await transport.send({...call, body: encode({about, workspace, noWorkspace, deny})});
     }
 
     throw error;
@@ -54,17 +59,19 @@ export async function changeLiveAccess(transport: Transport, access: LiveAccess,
 /** Returns the query that names one resource. */
 export function resourceQuery(about: Name, where: LiveOptions) {
   checkNames({about});
+  checkFilter(where, ['workspace', 'noWorkspace']);
 
-  return {about, ...workspaceQuery(where, where?.workspace != null)};
+  return {about, ...workspaceQuery(where, where.workspace != null)};
 }
 
 /** Returns the query that selects a user's resources. Without a workspace, it selects all. */
 export function filterQuery(filter: LiveFilter) {
-  return workspaceQuery(filter, 'workspace' in Object(filter));
+  checkFilter(filter, ['workspace']);
+
+  return workspaceQuery(filter, 'workspace' in filter);
 }
 
 function workspaceQuery(filter: LiveFilter, given: boolean): {workspace?: Name} {
-  checkFilter(filter, ['workspace']);
   if (!given) return {};
 
   const {workspace} = filter;

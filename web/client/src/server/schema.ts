@@ -1566,6 +1566,11 @@ export interface LiveAccess {
   about: string | number | bigint;
   /** The resource's workspace. The same name in another workspace, or in none, is another resource. */
   workspace?: string | number | bigint;
+  /**
+   * Says that the resource has no workspace. Without it, the call fails with the code
+   * `workspace_required` if the name is in use only in workspaces.
+   */
+  noWorkspace?: boolean;
   /** The users who may watch the resource. */
   allow?: readonly UserId[];
   /** The users who lose access, even if they are in `allow`. They get no new grant for ten seconds. */

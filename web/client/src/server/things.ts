@@ -13,6 +13,25 @@ export interface MuteOptions {
    * workspace.
    */
   workspace?: string | number;
+  /**
+   * Says that the resource has no workspace. Without it, the call fails with the code
+   * `workspace_required` if the name is in use only in workspaces.
+   */
+  noWorkspace?: boolean;
+}
+
+/** The workspace of a scheduled notification, for `cancelScheduledByKey`. */
+export interface ScheduleKeyOptions {
+  /**
+   * The notification's workspace, which must match exactly. Leave it out only if the notification
+   * has no workspace.
+   */
+  workspace?: string | number;
+  /**
+   * Says that the notification has no workspace. Without it, the call fails with the code
+   * `workspace_required` if the name is in use only in workspaces.
+   */
+  noWorkspace?: boolean;
 }
 
 /** A selection of a resource's notifications for `updateAbout`. An unknown field is an error. */
@@ -83,9 +102,9 @@ export function kindsOf({kind, kinds}: {kind?: string; kinds?: readonly string[]
 
 /** Returns the query of a recall or an edit. The filter may also have these other fields. */
 export function thingQuery(about: Name, filter: RecallFilter, others: readonly string[]) {
-  checkFilter(filter, ['kind', 'kinds', 'workspace', ...others]);
+  checkFilter(filter, ['kind', 'kinds', 'workspace', 'noWorkspace', ...others]);
   checkNames({about});
   if (filter.kinds?.length === 0) throw new HeraldError('bad_request', 'kinds must not be empty');
 
-  return {about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace};
+  return {about, ref: filter.ref, kind: kindsOf(filter), workspace: filter.workspace, noWorkspace: filter.noWorkspace || undefined};
 }

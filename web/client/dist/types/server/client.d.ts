@@ -2,7 +2,7 @@ import type { DiscardSelection } from './discard.js';
 import type { LiveFilter, LiveOptions } from './live.js';
 import type { NotifyOptions } from './publish.js';
 import type { Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks, LeaveResult, LiveAccess, LiveAccessResult, LiveState, LiveUpdate, LiveUpdateResult, LogoutResult, MemberChange, MemberCount, Mute, PreferenceOptions, Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session, ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace } from './schema.js';
-import type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
+import type { MuteFilter, MuteOptions, Name, RecallFilter, ScheduleKeyOptions, UpdateFilter } from './things.js';
 import type { CallOptions, Options } from './transport.js';
 /** The options for editing a notification. */
 export interface UpdateOptions extends CallOptions {
@@ -628,16 +628,14 @@ export declare class Herald {
      * await herald.cancelScheduledByKey('ana', 'reminder:booking-17');
      * ```
      */
-    cancelScheduledByKey(userId: UserId, scheduleKey: Name, where?: {
-        workspace?: string | number;
-    }, options?: CallOptions): Promise<boolean>;
+    cancelScheduledByKey(userId: UserId, scheduleKey: Name, where?: ScheduleKeyOptions, options?: CallOptions): Promise<boolean>;
     /**
      * Lists or searches the notifications in a user's inbox.
      *
      * Every item has `read` and `archived`. Archived notifications are listed only if you ask for
      * them.
      *
-     * The API key needs the scope `publish` or `presence`.
+     * The API key needs the scope `publish` or `support`.
      *
      * @param userId The user's ID.
      * @param filter Selects the notifications to list.
@@ -654,7 +652,7 @@ export declare class Herald {
     /**
      * Counts a user's unread notifications.
      *
-     * The API key needs the scope `publish` or `presence`.
+     * The API key needs the scope `publish` or `support`.
      *
      * @param userId The user's ID.
      * @param filter Selects a workspace or some kinds, and can ask for counts by resource.

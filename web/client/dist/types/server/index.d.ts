@@ -5,7 +5,7 @@ export { HeraldError } from './error.js';
 export type { LiveFilter, LiveOptions } from './live.js';
 export type { NotifyOptions } from './publish.js';
 export type * from './schema.js';
-export type { MuteFilter, MuteOptions, Name, RecallFilter, UpdateFilter } from './things.js';
+export type { MuteFilter, MuteOptions, Name, RecallFilter, ScheduleKeyOptions, UpdateFilter } from './things.js';
 export { userToken } from './token.js';
 export type { TokenOptions } from './token.js';
 export type { CallOptions, Options } from './transport.js';

@@ -8,6 +8,11 @@ export interface LiveOptions {
      * workspace.
      */
     workspace?: Name;
+    /**
+     * Says that the resource has no workspace. Without it, the call fails with the code
+     * `workspace_required` if the name is in use only in workspaces.
+     */
+    noWorkspace?: boolean;
 }
 /** A selection of resources for `revokeLiveAccess`. An unknown field is an error. */
 export interface LiveFilter {

@@ -10,6 +10,24 @@ export interface MuteOptions {
      * workspace.
      */
     workspace?: string | number;
+    /**
+     * Says that the resource has no workspace. Without it, the call fails with the code
+     * `workspace_required` if the name is in use only in workspaces.
+     */
+    noWorkspace?: boolean;
+}
+/** The workspace of a scheduled notification, for `cancelScheduledByKey`. */
+export interface ScheduleKeyOptions {
+    /**
+     * The notification's workspace, which must match exactly. Leave it out only if the notification
+     * has no workspace.
+     */
+    workspace?: string | number;
+    /**
+     * Says that the notification has no workspace. Without it, the call fails with the code
+     * `workspace_required` if the name is in use only in workspaces.
+     */
+    noWorkspace?: boolean;
 }
 /** A selection of a resource's notifications for `updateAbout`. An unknown field is an error. */
 export interface UpdateFilter extends MuteOptions {
@@ -65,4 +83,5 @@ export declare function thingQuery(about: Name, filter: RecallFilter, others: re
     ref: Name | undefined;
     kind: readonly string[] | undefined;
     workspace: string | number | undefined;
+    noWorkspace: true | undefined;
 };
