@@ -218,7 +218,7 @@ var (
 		name:    "the app logs out",
 		delayed: true,
 		end:     (*accessCell).endInApp,
-		want:    accessOutcomes{appSession: revokedForGood, appLogin: revokedForGood},
+		want:    accessOutcomes{appSession: revokedForGood, appLogin: expiredForGood},
 	}
 
 	byAppForOtherUser = accessEnding{

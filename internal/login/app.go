@@ -15,9 +15,9 @@ import (
 )
 
 // The app is asked only if no other credential has decided. It gets the whole Cookie header with Accept:
-// application/json and Cache-Control: no-cache, and none of its response's headers is passed on. The request honours
-// HTTPS_PROXY but not HTTP_PROXY, which could read the cookies. Forwarded values are the checked origin and what a
-// trusted proxy reports, or else the request's own, and they are part of the cache key.
+// application/json, Cache-Control: no-cache and X-Requested-With: XMLHttpRequest, and none of its response's headers is
+// passed on. The request honours HTTPS_PROXY but not HTTP_PROXY, which could read the cookies. Forwarded values are the
+// checked origin and what a trusted proxy reports, or else the request's own, and they are part of the cache key.
 
 // maxBody is how much of a response is read.
 const maxBody = 1 << 20
@@ -55,7 +55,8 @@ type reply struct {
 // the app did. It quotes nothing of the request or the response.
 func (a *App) ask(ctx context.Context, v Visit) (r reply, err error) {
 	fields := v.header()
-	fields.Set("Cache-Control", "no-cache") // a cache in between may ignore the cookie
+	fields.Set("Cache-Control", "no-cache")          // a cache in between may ignore the cookie
+	fields.Set("X-Requested-With", "XMLHttpRequest") // so that the app does not return to this URL after a form or a login
 	resp, err := a.client.Request(ctx, a.url, fields)
 	if err != nil {
 		return reply{outcome: failed}, err

@@ -12,8 +12,8 @@ import (
 //
 // Limit: A short-lived cookie causes reconnects, because an open connection cannot get a new cookie. The log warns
 // that "logins keep ending within minutes of connecting". If the cookie has a JWT with exp, connections close with
-// 4001, and push subscriptions and phones stay. The expiry of any other cookie counts as a logout, which ends them.
-// Use JWTs for such an app.
+// 4001, and push subscriptions and phones stay. The expiry of any other cookie also suspends them until a page renews
+// them. Use JWTs for such an app.
 
 // A warning explains why young connections keep closing.
 type warning struct{ message, advice string }

@@ -3,8 +3,9 @@
 // cookies themselves go only to the app.
 //
 // A login is a session that expires with its cache entry. The hub's timer then has it looked up again,
-// with the cookies that only its stream keeps. Once one of them is replaced or expired, the
-// connection closes instead, and the browser brings the current ones.
+// with the cookies that only its stream keeps. That copy can be older than the browser's cookies, so it
+// never proves a logout: once it is replaced, expired or rejected, the connection closes, and the browser brings
+// the current ones.
 package login
 
 import (
@@ -74,8 +75,8 @@ type Result struct {
 type Checker struct {
 	// Cache must be subscribed and closed by the owner.
 	Cache *cache.Cache[Result]
-	// LoggedOut is called when the app itself has said that a visit is nobody's, before any caller
-	// learns of it. The owner may set it before the first lookup.
+	// LoggedOut is called when the app itself has said that a browser's own cookies are nobody's, before any
+	// caller learns of it. The owner may set it before the first lookup.
 	LoggedOut func(ctx context.Context, v Visit, from Caller)
 
 	app      *App
@@ -112,7 +113,7 @@ func New(app *App, rdb redis.UniversalClient, o Options) *Checker {
 // expires when the app must be asked again. The error is auth.ErrNoLogin or ErrUnavailable.
 func (c *Checker) Lookup(ctx context.Context, visit string, from Caller) (auth.Principal, error) {
 	v := Visit(visit)
-	r, err := c.lookup(ctx, v, from)
+	r, err := c.lookup(ctx, v, from, ownCookies)
 	if err != nil {
 		return auth.Principal{}, err
 	}
@@ -127,7 +128,15 @@ func (c *Checker) expiry(r Result) time.Time {
 	return time.Now().Add(min(time.Until(time.UnixMilli(r.Until)), c.o.TTL)) // the other node's clock may be ahead
 }
 
-func (c *Checker) lookup(ctx context.Context, v Visit, from Caller) (Result, error) {
+// cookieSource says where the cookies of a lookup come from.
+type cookieSource int
+
+const (
+	ownCookies cookieSource = iota // the browser has just sent them
+	keptCopy                       // an open connection has kept them
+)
+
+func (c *Checker) lookup(ctx context.Context, v Visit, from Caller, source cookieSource) (Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
@@ -136,7 +145,7 @@ func (c *Checker) lookup(ctx context.Context, v Visit, from Caller) (Result, err
 		get = c.memory.get
 	}
 
-	r, err := get(ctx, v.key(), func(ctx context.Context) (Result, error) { return c.load(ctx, v, from) })
+	r, err := get(ctx, v.key(), func(ctx context.Context) (Result, error) { return c.load(ctx, v, from, source) })
 	if u, ok := errors.AsType[*unlisted](err); ok {
 		r, err = u.Result, nil
 	}
@@ -181,7 +190,7 @@ const maxAsks = 3
 var errOutdated = errors.New("the user's sessions were revoked during each request")
 
 // load asks the app, and asks again if the user's logins were forgotten meanwhile.
-func (c *Checker) load(ctx context.Context, v Visit, from Caller) (Result, error) {
+func (c *Checker) load(ctx context.Context, v Visit, from Caller, source cookieSource) (Result, error) {
 	until := time.Now().Add(c.o.TTL) // the cache counts from here too
 	leave, err := c.turns.take(ctx, from)
 	if err != nil {
@@ -191,7 +200,7 @@ func (c *Checker) load(ctx context.Context, v Visit, from Caller) (Result, error
 	defer leave()
 	for range maxAsks {
 		began := time.Now()
-		r, err := c.ask(ctx, v, from)
+		r, err := c.ask(ctx, v, from, source)
 		if err != nil {
 			return Result{}, err
 		}
@@ -213,7 +222,7 @@ func (c *Checker) load(ctx context.Context, v Visit, from Caller) (Result, error
 }
 
 // ask makes one request to the app. It fails with cache.ErrNotFound if the app admits nobody.
-func (c *Checker) ask(ctx context.Context, v Visit, from Caller) (Result, error) {
+func (c *Checker) ask(ctx context.Context, v Visit, from Caller, source cookieSource) (Result, error) {
 	r, err := c.app.ask(ctx, v)
 	c.outcomes.note(r.outcome, err)
 	c.turns.newLogins.finish(from, r.outcome)
@@ -225,7 +234,7 @@ func (c *Checker) ask(ctx context.Context, v Visit, from Caller) (Result, error)
 		}
 		return Result{}, err
 	}
-	if r.loggedOut && c.LoggedOut != nil {
+	if r.loggedOut && source == ownCookies && c.LoggedOut != nil {
 		c.LoggedOut(ctx, v, from)
 	}
 	if r.outcome != admitted {

@@ -32,8 +32,8 @@ func (st *stream) cookies() string {
 	return ""
 }
 
-// checkLogin closes a connection whose login has ended, is another user's, or has new cookies. It returns
-// false if that is not known; the connection then stays open.
+// checkLogin closes a connection whose cookies the app has replaced or rejected, or takes for another user's. It
+// returns false if that is not known; the connection then stays open.
 func (s *Streams) checkLogin(ctx context.Context, batch []*hub.Socket) bool {
 	sock := batch[0]
 	if sock.Ended() {

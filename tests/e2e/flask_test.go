@@ -98,7 +98,7 @@ func TestIntegrationLoginOfFlask(t *testing.T) {
 
 			if c.sessions == "server" { // a copy of Flask's own cookie stays valid
 				a.post("/logout", "{}")
-				s.expectClose(t, 4002)
+				s.expectClose(t, 4001)
 			}
 		})
 	}

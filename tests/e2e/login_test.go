@@ -234,15 +234,19 @@ func TestLoginsOfOpenConnectionsAreCheckedAgain(t *testing.T) {
 	app.set("app=a", "")
 	app.set("app=b", "dan")
 	app.setBroken(false)
-	leaves.expectClose(t, 4002)
+	leaves.expectClose(t, 4001)
 	changes.expectClose(t, 4002)
-	eventually(t, "the push subscription ends", func() bool { return pushSubscriptions(g, "ana") == 0 })
+	expectSuspended(t, g, "ana", true)
+	expectGet(t, g, "/inbox", 401, ana)
+	if n := pushSubscriptions(g, "ana"); n != 0 {
+		t.Errorf("%d push subscriptions remain after the browser's own cookie was rejected", n)
+	}
 
 	r.Kill()
 	app.awaitCalls(t, cleo, 2)
 	stays.alive(t)
 	app.set("app=c", "")
-	stays.expectClose(t, 4002)
+	stays.expectClose(t, 4001)
 }
 
 func TestLoginByURLBesideAnotherProgramsSessions(t *testing.T) {

@@ -142,7 +142,7 @@ func (a *realApp) receiveAndLogOut(userID, logoutPath string) {
 	a.g.Publish(userID, `{"text":"hello"}`)
 	s.expect(t, "notification")
 	a.post(logoutPath, "{}")
-	s.expectClose(t, 4002)
+	s.expectClose(t, 4001)
 	expectGet(t, a.g, "/inbox", 401, cookie)
 }
 

@@ -126,7 +126,9 @@ func TestOnlyTheAppItselfEndsAPushSubscription(t *testing.T) {
 	}
 	refusing.Store(true)
 	for user, want := range responses {
-		sockets[user].expectClose(t, 4002)
+		sockets[user].expectClose(t, 4001)
+		expectSuspended(t, g, user, true)
+		expectGet(t, g, "/inbox", 401, "Cookie: app="+user)
 		if list := g.Backend("GET", "/users/"+user+"/push/subscriptions", "").Body; strings.Contains(list, `"id"`) != want.suspended || strings.Contains(list, `"suspended":true`) != want.suspended {
 			t.Errorf("%s: %s", user, list)
 		}

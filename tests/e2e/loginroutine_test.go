@@ -64,7 +64,8 @@ func TestAnExpiredCookieIsNoLogout(t *testing.T) {
 		s := connectByCookie(t, g, app.set(cookies, user))
 		subscribePushByCookie(t, g, service, "Cookie: "+cookies)
 		app.set(cookies, "")
-		s.expectClose(t, 4002)
+		s.expectClose(t, 4001)
+		expectGet(t, g, "/inbox", 401, "Cookie: "+cookies)
 		expect(user, 0)
 	}
 	if log := g.Log(); !strings.Contains(log, "__session") || strings.Contains(log, "hunter2") {

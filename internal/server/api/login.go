@@ -20,8 +20,8 @@ func AppLogins(logins *login.Checker) module.Module {
 }
 
 // CheckLogin returns stream.Options.CheckLogin. A login that the app no longer admits gets no more push
-// messages. Its subscriptions are only suspended here, because a cached refusal does not say how certain
-// it is: the node that asked the app has ended them if it was (endPushOfLogin).
+// messages. Its subscriptions are only suspended here, because only the browser's own cookies can prove a logout
+// (endPushOfLogin). If Redis cannot store the suspension, they are removed, and the page's renewal restores them.
 func CheckLogin(logins *login.Checker, sender *push.Sender) func(ctx context.Context, userID, cookies string) (time.Time, error) {
 	return func(ctx context.Context, userID, cookies string) (time.Time, error) {
 		v := login.Visit(cookies)
@@ -34,11 +34,11 @@ func CheckLogin(logins *login.Checker, sender *push.Sender) func(ctx context.Con
 }
 
 // endPushOfLogin returns login.Checker.LoggedOut. An app may reject a request only for its origin or host.
-// So unless the visit was admitted before, as an open connection's was, only its own site's subscriptions
+// So unless the visit was admitted before, as a new subscription's was, only its own site's subscriptions
 // end. A cookie's expired token ends none: it is what a browser sends after sleeping.
 func endPushOfLogin(sender *push.Sender) func(context.Context, login.Visit, login.Caller) {
 	return func(ctx context.Context, v login.Visit, from login.Caller) {
-		// After a failure the next check of a connection suspends or ends them.
+		// After a failure the next check of a connection suspends them.
 		_ = sender.EndSessionIf(ctx, v.Device(), func(sub push.Subscription) bool {
 			return (from == login.Caller{} || sub.Login.Site == v.Site()) && !v.Expired(sub.Login.Expiring)
 		})

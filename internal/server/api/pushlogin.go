@@ -17,7 +17,7 @@ import (
 
 // Limit: A maintenance page suspends Web Push. If your route responds with a redirect or HTML, a connected
 // browser's subscription is listed as suspended, and gets nothing until a page renews it. A 401, a 403 with JSON,
-// or JSON without a user ends it. Respond with 503 during maintenance.
+// or JSON without a user ends it once the browser reconnects. Respond with 503 during maintenance.
 
 // A push subscription ends when the session that made it is revoked. The two are in different slots, so
 // each side checks after its own write:
