@@ -10,8 +10,8 @@ type Scopes uint16
 const (
 	ScopePublish   Scopes = 1 << iota // send notifications
 	ScopeSessions                     // create, list, change and revoke sessions
-	ScopePresence                     // ask who is online, and read any user's inbox
-	ScopeOnline                       // only ask who is online; whatever admits it admits ScopePresence too
+	ScopePresence                     // ask who is online
+	ScopeOnline                       // the same as ScopePresence
 	ScopeBroadcast                    // manage topics, and publish to topics and to everyone
 	ScopeTimeline                     // read any user's timeline, with titles and addresses
 	ScopeSupport                      // resend, resubscribe and export; whatever admits ScopeTimeline admits it too

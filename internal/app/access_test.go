@@ -179,8 +179,7 @@ var (
 		name: "erasure",
 		end:  func(c *accessCell) error { return c.callAllNodes("DELETE", c.userPath()) },
 		want: accessOutcomes{
-			// Tokens survive an erasure, and a ticket ends with the token that it came from.
-			datedToken: onlyClosed, undatedToken: onlyClosed, tokenTicket: onlyClosed,
+			datedToken: revokedForGood, undatedToken: onlyClosed, tokenTicket: revokedForGood,
 			heraldSession: revokedForGood, secondSession: revokedForGood, sessionTicket: revokedForGood,
 			appSession: onlyClosed, appLogin: onlyClosed,
 		},

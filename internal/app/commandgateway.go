@@ -43,12 +43,20 @@ func (v *CommandGateway) Enforcer() (*retention.Enforcer, retention.Policy, erro
 func (v *CommandGateway) Bodies() *bodies.Sweeper { return v.g.bodies }
 
 // EraseUser does what DELETE /users/<id> does to the stored data. It asks no node to close the user's connections,
-// because the nodes that restored data lists may be long gone.
+// because the nodes that restored data lists may be long gone. It makes no logout, which would end the tokens of a user
+// who has come back.
 func (v *CommandGateway) EraseUser(ctx context.Context, userID string) error {
 	closesConnections := func(m module.Module) bool { return m.EraseStage == module.Connections }
 	modules := slices.DeleteFunc(slices.Clone(v.g.modules), closesConnections)
 
-	return api.Eraser(v.g.broker, modules)(ctx, userID)
+	return api.NewEraser(v.g.broker, modules).Erase(ctx, userID)
+}
+
+// CopyLogouts makes the logouts of release 0.14.0 last, as a node does at its start.
+func (v *CommandGateway) CopyLogouts(ctx context.Context) error {
+	_, err := v.g.logouts.CopyAll(ctx)
+
+	return err
 }
 
 // ServeAdmin serves the admin routes until ctx ends and l is closed.

@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -17,26 +18,33 @@ import (
 // logoutQuestion makes the nodes confirm that they have closed a user's connections.
 const logoutQuestion = "logout"
 
+// activeAnswer is a node's answer to logoutQuestion if the user has shown it a token lately.
+const activeAnswer = "active"
+
+// erasureSeriesGap is the longest time from one erasure's cutoff to the next erasure of a series.
+const erasureSeriesGap = time.Second
+
 // maxCutoffWait limits the wait for a cutoff. It is reached only if a node whose clock is ahead has logged the user out.
 const maxCutoffWait = 5 * time.Second
 
 // logoutEverywhere serves POST /users/<id>/logout, and applies the logouts that this node hears or has missed.
 func logoutEverywhere(g *Gateway) module.Module {
-	g.logouts = logouts.New(g.shared, g.keys, g.budget, g.broker.Bus().Hears)
+	g.logouts = logouts.New(g.shared, logouts.Options{
+		Keys: g.keys, Timeout: g.budget, Hears: g.broker.Bus().Hears,
+		AllHaveAbility: func(ctx context.Context) bool { return g.members.AllHave(ctx, logouts.Ability) },
+	})
 
 	// A node usually hears each logout twice. The question lets it confirm the logout, but is handled in the background.
 	// The channel is handled at once, so the connections close before a later notification is delivered.
-	g.members.Answer(logoutQuestion, func(_ context.Context, args []byte) ([]byte, error) {
-		g.applyLogout(string(args))
-		return nil, nil
-	})
+	g.members.Answer(logoutQuestion, g.answerLogout)
 
 	g.add(api.Logout(g.logOut))
+	g.add(module.Module{Run: g.logouts.Run})
 
 	resubscribed := make(chan struct{}, 1) // never closed
 
 	return module.Module{
-		Channels: map[string]func(string){g.keys.Channel(logouts.Channel): g.applyLogout},
+		Channels: map[string]func(string){g.keys.Channel(logouts.Channel): g.hearLogout},
 		Run:      func(ctx context.Context) { g.applyMissedLogouts(ctx, resubscribed) },
 		Unsubscribed: func() {
 			g.logouts.Unsubscribed()
@@ -62,9 +70,7 @@ func logoutEverywhere(g *Gateway) module.Module {
 // that subscribes meanwhile checks its credentials after its write, so either it or this function removes the
 // subscription. After a step has failed, the others still run.
 func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, error) {
-	nextSecond := time.Unix(time.Now().Unix()+1, 0)
-
-	logout, err := g.logouts.Record(ctx, logouts.Logout{UserID: userID, Cutoff: nextSecond})
+	logout, err := g.logouts.Record(ctx, logouts.Logout{UserID: userID, Cutoff: nextSecond()})
 	failures := []error{err}
 
 	result := api.LogoutResult{AppLoginsKept: g.sessions.foreign != nil || g.logins != nil}
@@ -78,33 +84,103 @@ func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, 
 	}
 
 	failures = append(failures, g.logouts.Announce(ctx, logout))
-	failures = append(failures, g.confirmLogout(ctx, logout))
+
+	_, err = g.confirmLogout(ctx, logout)
+	failures = append(failures, err)
+
 	failures = append(failures, g.push.UnsubscribeAll(ctx, userID))
 	failures = append(failures, g.phones.Erase(ctx, userID))
 
-	// A token that the app issues right after the response must not be older than the cutoff.
-	redisx.Sleep(ctx, min(time.Until(logout.Cutoff), maxCutoffWait))
+	awaitCutoff(ctx, logout)
 
 	return result, cmp.Or(failures...)
 }
 
-// confirmLogout fails unless every living node has closed the user's connections.
-func (g *Gateway) confirmLogout(ctx context.Context, logout logouts.Logout) error {
-	for _, answer := range g.members.Ask(ctx, logoutQuestion, []byte(logout.String())) {
-		if answer.Err != nil {
-			return fmt.Errorf("%w: %s: %w", api.ErrSilentNode, answer.Node, answer.Err)
+// logOutErased implements api.ErasureLogout.
+//
+// A token's iat has whole seconds, so only a response that waits for the cutoff lets a token work that is issued right
+// afterward. A series of erasures would take a second for each user, so it waits only for those who use tokens now.
+func (g *Gateway) logOutErased(ctx context.Context, userID string) (confirm func() error, finish func(), _ error) {
+	waits := time.Since(time.Unix(g.lastErasure.Load(), 0)) > erasureSeriesGap
+
+	logout, err := g.logouts.Record(ctx, logouts.Logout{UserID: userID, Cutoff: nextSecond(), Erasure: true})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	confirm = func() error {
+		announceErr := g.logouts.Announce(ctx, logout)
+		active, err := g.confirmLogout(ctx, logout)
+		waits = waits || active
+
+		return cmp.Or(announceErr, err)
+	}
+
+	finish = func() {
+		if waits {
+			awaitCutoff(ctx, logout)
 		}
 	}
 
-	return nil
+	return confirm, finish, nil
 }
 
-// applyLogout closes a user's connections on this node. It never blocks.
-func (g *Gateway) applyLogout(text string) {
+func nextSecond() time.Time { return time.Unix(time.Now().Unix()+1, 0) }
+
+// awaitCutoff waits until a token that the app issues is no longer older than the cutoff.
+func awaitCutoff(ctx context.Context, logout logouts.Logout) {
+	redisx.Sleep(ctx, min(time.Until(logout.Cutoff), maxCutoffWait))
+}
+
+// confirmLogout fails unless every living node has closed the user's connections. It reports whether the user has shown
+// any node a token lately.
+func (g *Gateway) confirmLogout(ctx context.Context, logout logouts.Logout) (active bool, _ error) {
+	for _, answer := range g.members.Ask(ctx, logoutQuestion, []byte(logout.String())) {
+		if answer.Err != nil {
+			return false, fmt.Errorf("%w: %s: %w", api.ErrSilentNode, answer.Node, answer.Err)
+		}
+
+		active = active || string(answer.Body) == activeAnswer
+	}
+
+	return active, nil
+}
+
+// answerLogout answers logoutQuestion. A node of 0.14.0 waits for the answer, so its logout lasts once it has responded.
+func (g *Gateway) answerLogout(ctx context.Context, args []byte) (answer []byte, _ error) {
+	logout, ok := logouts.Parse(string(args))
+	if !ok {
+		return nil, errors.New("the logout is malformed")
+	}
+
+	g.applyLogout(logout)
+
+	if g.logouts.IsActive(logout.UserID) {
+		answer = []byte(activeAnswer)
+	}
+
+	return answer, g.logouts.Copy(ctx, logout.UserID)
+}
+
+// hearLogout handles a message on logouts.Channel.
+func (g *Gateway) hearLogout(text string) {
 	logout, ok := logouts.Parse(text)
 	if !ok {
 		g.log.Warn("dropped a malformed logout")
 		return
+	}
+
+	// If the question came first, the erasure may have responded by now, and the user may have connected again.
+	isRepeated := logout.Erasure && !g.logouts.Recent(logout.UserID).Cutoff.Before(logout.Cutoff)
+	if !isRepeated {
+		g.applyLogout(logout)
+	}
+}
+
+// applyLogout closes a user's connections on this node. It never blocks.
+func (g *Gateway) applyLogout(logout logouts.Logout) {
+	if logout.Erasure {
+		g.lastErasure.Store(logout.Cutoff.Unix())
 	}
 
 	g.logouts.Remember(logout) // first, or a client could return with its ticket
@@ -128,7 +204,7 @@ func (g *Gateway) applyMissedLogouts(ctx context.Context, resubscribed <-chan st
 		}
 
 		err := g.logouts.Refresh(ctx)
-		done := g.server.Streams.Unpause(ctx, g.logouts.Cutoffs)
+		done := g.server.Streams.Unpause(ctx, g.logouts.LookupAll)
 
 		if err != nil || !done {
 			failures++

@@ -50,7 +50,7 @@ func TestLogoutRejectsTokensFromBeforeAndAcceptsTheNext(t *testing.T) {
 	expectAnswer(t, g.Do("GET", "/inbox", "", before), 401, "was issued (iat) before")
 	expectAnswer(t, g.Do("GET", "/inbox", "", "Authorization: Bearer "+gatewaytest.UserToken(loggedOutUser)), 401, "has no iat")
 	expectAnswer(t, g.Do("GET", "/inbox", "", "Authorization: Bearer "+gatewaytest.UserToken("bo")), 200, "")
-	expectAnswer(t, g.Do("POST", "/notify", `{"userId":"bo","message":1}`, before), 200, "")
+	expectAnswer(t, g.Do("POST", "/notify", `{"userId":"bo","message":1}`, before), 401, "was issued (iat) before")
 
 	succeed(t, g, "DELETE", loggedOutPath, "")
 	expectAnswer(t, g.Backend("GET", loggedOutPath+"/export", ""), 200, `"loggedOutAt"`)

@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/base/zones"
 	"herald/internal/channel/custom"
+	"herald/internal/login/logouts"
 	"herald/internal/operate/retention"
 	"herald/internal/redis/membership"
 	"herald/internal/server/api/module"
@@ -35,7 +36,7 @@ func nodes(g *Gateway) module.Module {
 // abilities returns what other nodes may ask for with Membership.AllHave. Keep an ability for as long as the last
 // release asks for it, or its nodes take this one for an old node.
 func (g *Gateway) abilities() []string {
-	return []string{g.cfg.permitsAbility()}
+	return []string{g.cfg.permitsAbility(), logouts.Ability}
 }
 
 // HistoryNodes returns a retention.EnforcerOptions.Nodes.

@@ -79,7 +79,7 @@ func (s *serverSettings) Module(g *Gateway) (m module.Module, err error) {
 		Hub: g.hub, Broker: g.broker, Sessions: g.sessions.store, Tokens: g.credentials.tokens, Auth: g.credentials.auth, Tickets: g.resume,
 		Refused: g.limits.refused, Connects: g.limits.connects, Rate: g.limits.rate,
 		Schedule: g.schedule, Publisher: g.publisher, Push: g.push, History: g.history, Written: g.explainer.Written,
-		Modules: g.modules, Logins: g.logins, StepOutcomes: g.stepOutcomes, Logouts: g.logouts,
+		Modules: g.modules, Logins: g.logins, StepOutcomes: g.stepOutcomes, Logouts: g.logouts, LogOutErased: g.logOutErased,
 		Live: g.live, Watches: g.watches,
 	}, server.Options{
 		Cookie: cfg.sessions.cookie, SessionCheck: cfg.sessions.check, Origins: s.origins, TrustedProxies: s.proxies,

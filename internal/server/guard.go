@@ -25,6 +25,12 @@ func (s *Server) publisher(oneOf ...auth.Scopes) fiber.Handler {
 		if err != nil {
 			return err
 		}
+
+		err = s.checkBackendLogout(p)
+		if err != nil {
+			return err
+		}
+
 		c.Locals(principalKey{}, p)
 		c.Locals(backendKey{}, true)
 		s.warnOfPath(c)

@@ -17,12 +17,16 @@ func (s *Server) checkLogout(p auth.Principal) error {
 		return nil
 	}
 
-	cutoff, err := s.Logouts.Cutoff(s.ctx, p.UserID)
-	if err != nil {
-		return err
+	return s.Logouts.CheckUser(s.ctx, p)
+}
+
+// checkBackendLogout is checkLogout for a backend's route.
+func (s *Server) checkBackendLogout(p auth.Principal) error {
+	if p.Method != auth.MethodJWT || s.Logouts == nil {
+		return nil
 	}
 
-	return p.CheckLogout(cutoff)
+	return s.Logouts.CheckBackend(s.ctx, p)
 }
 
 // CheckLogout implements api.LogoutChecker.

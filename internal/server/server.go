@@ -59,6 +59,8 @@ type Deps struct {
 	Logins    *login.Checker // nil without HERALD_AUTH_URL
 	Logouts   Logouts        // nil: no token is rejected because of a logout
 
+	// LogOutErased is the first step of an erasure. Optional.
+	LogOutErased api.ErasureLogout
 	// Written returns to which devices of a user a notification was written, and when, as far as the
 	// nodes remember. Optional.
 	Written func(ctx context.Context, userID string, id notify.ID) map[string]time.Time
@@ -71,12 +73,14 @@ type Deps struct {
 	Modules []module.Module
 }
 
-// Logouts knows when users were last logged out everywhere. The zero time means that a user was not.
+// Logouts knows which tokens were logged out; see logouts.Store.
 type Logouts interface {
-	// Cutoff returns the time before which the user's tokens are rejected.
-	Cutoff(ctx context.Context, userID string) (time.Time, error)
-	// Recent is Cutoff for the logouts that this node has learned of lately. It never blocks.
-	Recent(userID string) time.Time
+	// CheckUser fails with auth.ErrCredentials if a token was logged out, and with another error if that is unknown.
+	CheckUser(ctx context.Context, p auth.Principal) error
+	// CheckBackend is CheckUser for a backend's route. It fails only with auth.ErrCredentials.
+	CheckBackend(ctx context.Context, p auth.Principal) error
+	// Recent returns the logouts that this node has learned of lately. It never blocks.
+	Recent(userID string) auth.Logout
 }
 
 // Options configures a Server. The zero value works.
@@ -164,7 +168,7 @@ func New(d Deps, o Options) (*Server, error) {
 	o.Cookie = cmp.Or(o.Cookie, "sid")
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Server{
-		Deps: d, o: o, features: append(slices.Clip(d.Modules), api.Erasure(d.Broker, d.Modules)), started: time.Now(), cookieRefusals: newCookieRefusals(),
+		Deps: d, o: o, features: append(slices.Clip(d.Modules), api.Erasure(d.Broker, d.Modules, d.LogOutErased)), started: time.Now(), cookieRefusals: newCookieRefusals(),
 		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -173,7 +177,7 @@ func New(d Deps, o Options) (*Server, error) {
 	s.unreadLog.Every = time.Minute
 	so := stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked}
 	if d.Logouts != nil {
-		so.RecentLogout = d.Logouts.Recent
+		so.RecentLogout = func(userID string) time.Time { return d.Logouts.Recent(userID).Cutoff }
 		so.CheckLogout = s.checkLogout
 	}
 	if d.Logins != nil {

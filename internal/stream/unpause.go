@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"herald/auth"
 	"herald/hub"
@@ -14,15 +13,15 @@ import (
 // Unpause checks the credentials of the users whom hub.Hub.Pause has paused. It closes the connections that a missed
 // logout or revocation has ended, and then lets the others receive again.
 //
-// cutoffs returns the time of each user's last logout, and omits the users whom it cannot look up. Those users stay
+// lookUp returns each user's last logout, and omits the users whom it cannot look up. Those users stay
 // paused, and Unpause returns false. A session that cannot be looked up holds nobody back, and is checked again later.
-func (s *Streams) Unpause(ctx context.Context, cutoffs func(context.Context, []string) map[string]time.Time) (done bool) {
+func (s *Streams) Unpause(ctx context.Context, lookUp func(context.Context, []string) map[string]auth.Logout) (done bool) {
 	return s.Hub.Unpause(recheckBatch, func(sockets map[string][]*hub.Socket) (unchecked []string) {
-		found := cutoffs(ctx, slices.Collect(maps.Keys(sockets)))
+		found := lookUp(ctx, slices.Collect(maps.Keys(sockets)))
 
 		var withSession []*hub.Socket
 		for userID, list := range sockets {
-			cutoff, ok := found[userID]
+			logout, ok := found[userID]
 			if !ok {
 				unchecked = append(unchecked, userID)
 				continue
@@ -30,7 +29,7 @@ func (s *Streams) Unpause(ctx context.Context, cutoffs func(context.Context, []s
 
 			for _, sock := range list {
 				switch {
-				case int64(sock.Data.(*stream).loggedIn) < cutoff.Unix():
+				case sock.Data.(*stream).isEndedBy(logout):
 					sock.Close(notify.CloseRevoked, 0)
 				case sock.Session != "" && !hasLogin(sock):
 					withSession = append(withSession, sock)
@@ -44,6 +43,15 @@ func (s *Streams) Unpause(ctx context.Context, cutoffs func(context.Context, []s
 
 		return unchecked
 	})
+}
+
+// isEndedBy reports whether a logout that the node may have missed ends the connection.
+func (st *stream) isEndedBy(logout auth.Logout) bool {
+	if st.loggedIn == 0 && !logout.NeedsIssueTime { // the token has no iat, and may connect again after the logout
+		return st.sock.View().Opened.Before(logout.Cutoff)
+	}
+
+	return int64(st.loggedIn) < logout.Cutoff.Unix()
 }
 
 // loggedIn returns the time that decides whether a logout ends the connection, in Unix seconds. A logout with a later
@@ -64,9 +72,13 @@ func (s *Streams) loggedIn(a Admission) uint32 {
 }
 
 // checkRenewal checks whether a token with which the client extends its connection is from before a logout. That is
-// possible only if the token is older than the connection's login, so an ordinary renewal needs no lookup.
+// possible only if the token is older than the connection's login, or if only one of their times is known, so an
+// ordinary renewal needs no lookup.
 func (st *stream) checkRenewal(p auth.Principal) error {
-	if st.s.o.CheckLogout == nil || max(p.Issued.Unix(), 0) >= int64(st.loggedIn) {
+	issued, loggedIn := max(p.Issued.Unix(), 0), int64(st.loggedIn)
+	isOrdinary := issued == loggedIn || (loggedIn != 0 && issued > loggedIn)
+
+	if st.s.o.CheckLogout == nil || isOrdinary {
 		return nil
 	}
 

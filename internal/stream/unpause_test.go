@@ -9,10 +9,34 @@ import (
 	"herald/auth"
 )
 
-func loggedOutAt(cutoff time.Time) func(context.Context, []string) map[string]time.Time {
-	return func(_ context.Context, userIDs []string) map[string]time.Time {
-		return map[string]time.Time{userIDs[0]: cutoff}
+func loggedOutAt(cutoff time.Time) func(context.Context, []string) map[string]auth.Logout {
+	return lookingUp(auth.Logout{Cutoff: cutoff, NeedsIssueTime: !cutoff.IsZero()})
+}
+
+func lookingUp(logout auth.Logout) func(context.Context, []string) map[string]auth.Logout {
+	return func(_ context.Context, userIDs []string) map[string]auth.Logout {
+		return map[string]auth.Logout{userIDs[0]: logout}
 	}
+}
+
+func TestMissedErasureClosesOnlyEarlierConnectionsWithoutIssueTime(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		cutoff := time.Now().Add(time.Second)
+
+		ended := n.connect(Admission{})
+		ended.expect("hello 0")
+		time.Sleep(time.Second)
+
+		kept := n.connect(Admission{})
+		kept.expect("hello 0")
+
+		n.hub.Pause()
+		n.publish()
+		n.streams.Unpause(t.Context(), lookingUp(auth.Logout{Cutoff: cutoff}))
+
+		ended.expect("bye 4002", "close 4002")
+		kept.expect("1")
+	})
 }
 
 func TestMissedLogoutClosesOnlyEarlierLogins(t *testing.T) {
@@ -96,7 +120,7 @@ func TestLoggedOutTokenDoesNotExtendAConnection(t *testing.T) {
 				t.Error("an ordinary renewal was looked up")
 			}
 
-			return p.CheckLogout(cutoff)
+			return p.CheckLogout(auth.Logout{Cutoff: cutoff})
 		}
 		n.tokens["old"] = auth.Principal{UserID: testUser, Issued: cutoff.Add(-time.Second), Expires: cutoff.Add(time.Hour)}
 		n.tokens["new"] = auth.Principal{UserID: testUser, Issued: cutoff, Expires: cutoff.Add(10 * time.Second)}

@@ -57,18 +57,18 @@ func examineLogout(ctx context.Context, cfg *app.Config, principal auth.Principa
 	rdb := connector.Client()
 	defer func() { _ = rdb.Close() }()
 
-	store := logouts.New(rdb, cfg.Keyspace(), cfg.DoctorTimeout(), func() bool { return false })
-	cutoff, err := store.Cutoff(ctx, principal.UserID)
+	store := logouts.New(rdb, logouts.Options{Keys: cfg.Keyspace(), Timeout: cfg.DoctorTimeout(), Hears: func() bool { return false }})
+	logout, err := store.Lookup(ctx, principal.UserID)
 	if err != nil {
 		return f
 	}
 
 	f.Level, f.Text = redisinfo.OK, "the user has not been logged out since the token was issued"
 
-	err = principal.CheckLogout(cutoff)
+	err = principal.CheckLogout(logout)
 	if err != nil {
 		f.Level, f.Text = redisinfo.Fail, auth.Detail(err)
-		f.Advice = "issue a new token whose iat is " + cutoff.UTC().Format(time.RFC3339) + " or later"
+		f.Advice = "issue a new token whose iat is " + logout.Cutoff.UTC().Format(time.RFC3339) + " or later"
 	}
 
 	return f

@@ -49,6 +49,10 @@ func (b *Backup) Repair(ctx context.Context, r io.Reader, dryRun bool) (string, 
 	}
 
 	err = repair.Run(ctx, gateway.EraseUser)
+	if err == nil {
+		err = gateway.CopyLogouts(ctx)
+	}
+
 	if err != nil {
 		return "", fmt.Errorf("%w; the repair is incomplete, so run it again before you resume sending", err)
 	}

@@ -1,17 +1,22 @@
-// Package logouts stores when each user was last logged out everywhere, by POST /users/<id>/logout. The server rejects
-// tokens that were issued before that time, which is called the cutoff.
+// Package logouts stores when each user was last logged out everywhere, by POST /users/<id>/logout or by an erasure. The
+// server rejects tokens that were issued before that time, which is called the cutoff.
 //
-// Each user's cutoff is in a key of its own, the mark. One further key lists the recent logouts of all users. A node
-// reads that list whenever it has subscribed, and hears later logouts on Channel. If the list does not exist, the route
-// has not been used, and the node looks up no marks. A node that may have missed a logout looks up every mark.
+// A user has up to two marks. The lasting mark has the cutoff, never expires, and is named by a hash of the user's ID.
+// The expiring mark lives for 30 days after a logout, and also rejects tokens without iat. Release 0.14.0 reads and
+// writes only the expiring mark, so copy.go makes its marks last.
 //
-// While Redis is down, a lookup fails with redisx.ErrUnavailable, so a token is never accepted unchecked. Read
-// logouts.go first, which writes to Redis, and then lookup.go.
+// Each kind of mark has a list of the recent logouts of all users. A node reads the lists whenever it has subscribed,
+// and hears later logouts on Channel. If neither list exists, there was no logout, and the node looks up no marks. A
+// node that may have missed a logout looks up every mark.
+//
+// While Redis is down, the lookup for a user's route fails with redisx.ErrUnavailable, and a backend's route uses what
+// the node knows. Read logouts.go first, which writes to Redis, and then lookup.go and backends.go.
 package logouts
 
 import (
 	"context"
 	"embed"
+	"hash/maphash"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,11 +33,21 @@ import (
 // Channel is the pub/sub channel on which logouts are announced. redisx.Keyspace.Channel completes the name.
 const Channel = "herald:logout"
 
+// Ability is reported by the nodes that read lasting marks.
+const Ability = "lasting-logouts"
+
 const (
 	markLife = 30*keyschema.Day + time.Minute // the minute covers the time until the cutoff
 
 	// recentLife is twice the life of a resume ticket, because the nodes' clocks may differ.
 	recentLife = 2 * auth.TicketLife
+
+	cacheLife = time.Minute
+	maxCached = 50_000
+
+	// erasureSign precedes an erasure's cutoff in an announcement and in an expiring mark. Release 0.14.0 reads it as
+	// part of the number.
+	erasureSign = "+"
 )
 
 //go:embed *.lua
@@ -41,8 +56,20 @@ var luaFiles embed.FS
 var (
 	lua          = &redisx.Lua{Name: "internal/logouts", Files: luaFiles}
 	markScript   = lua.Script("session", "mark.lua")
+	raiseScript  = lua.Script("session", "raise.lua")
 	recentScript = lua.Script("session", "recent.lua")
+	forgetScript = lua.Script("session", "forget.lua")
 )
+
+// Options configures a Store.
+type Options struct {
+	Keys    redisx.Keyspace
+	Timeout time.Duration // of each call to Redis
+	// Hears reports whether the node's subscription works.
+	Hears func() bool
+	// AllHaveAbility reports whether every running node has Ability. Only a Store that writes needs it.
+	AllHaveAbility func(context.Context) bool
+}
 
 // Store reads and writes logouts, and remembers the recent ones. It is safe for concurrent use.
 type Store struct {
@@ -51,7 +78,10 @@ type Store struct {
 	keys     redisx.Keyspace
 	timeout  time.Duration
 	hears    func() bool
-	pageSize int64 // entries of the list that Refresh asks for at once
+	allNew   func(context.Context) bool
+	pageSize int64 // entries of a list that Refresh asks for at once
+	seed     maphash.Seed
+	uncopied chan struct{} // wakes Run; never closed
 
 	used          atomic.Bool  // this node has learned of a logout
 	unsubscribed  atomic.Bool  // the node has lost its subscription, and has no new one yet
@@ -59,59 +89,119 @@ type Store struct {
 	refreshed     atomic.Int64 // the number of the last subscription after which Refresh succeeded
 	attempted     atomic.Bool  // a call of Refresh has returned
 
-	mu     sync.Mutex                    // held while an entry of recent is compared and replaced
-	recent recent.Map[string, time.Time] // cutoffs by user
-	cached recent.Map[string, time.Time] // marks that were read from Redis, or the zero time for a missing mark
+	mu       sync.Mutex                      // held while an entry of recent or backends is replaced
+	recent   recent.Map[string, auth.Logout] // by the hash of the user's ID
+	cached   recent.Map[string, cachedMarks] // by user
+	active   recent.Map[uint64, struct{}]    // see IsActive
+	backends sync.Map                        // a *backend for each user ID; reading it takes no lock
+
+	backendCount int // guarded by mu
 }
 
-// New returns a Store. timeout applies to each call to Redis, and hears reports whether the node's subscription works.
-func New(rdb redisx.Commands, keys redisx.Keyspace, timeout time.Duration, hears func() bool) *Store {
+// New returns a Store.
+func New(rdb redisx.Commands, o Options) *Store {
 	return &Store{
-		rdb: rdb, keys: keys, timeout: timeout, hears: hears, pageSize: 1000,
-		recent: recent.Map[string, time.Time]{Life: recentLife},
-		cached: recent.Map[string, time.Time]{Life: time.Minute, Most: 50_000},
+		rdb: rdb, keys: o.Keys, timeout: o.Timeout, hears: o.Hears, allNew: o.AllHaveAbility,
+		pageSize: 1000, seed: maphash.MakeSeed(), uncopied: make(chan struct{}, 1),
+		recent: recent.Map[string, auth.Logout]{Life: recentLife},
+		cached: recent.Map[string, cachedMarks]{Life: cacheLife, Most: maxCached},
+		active: recent.Map[uint64, struct{}]{Life: cacheLife, Most: maxCached},
 	}
 }
 
 // Logout is a user's logout.
 type Logout struct {
-	UserID string
-	Cutoff time.Time
+	UserID  string
+	Cutoff  time.Time
+	Erasure bool // it spares tokens without iat
+}
+
+func (l Logout) sign() string {
+	if l.Erasure {
+		return erasureSign
+	}
+
+	return ""
 }
 
 // String returns the text that nodes send to each other.
-func (l Logout) String() string { return strconv.FormatInt(l.Cutoff.Unix(), 10) + " " + l.UserID }
+func (l Logout) String() string {
+	return l.sign() + strconv.FormatInt(l.Cutoff.Unix(), 10) + " " + l.UserID
+}
 
 // Parse reads the result of Logout.String, and reports whether it was valid.
 func Parse(text string) (Logout, bool) {
 	digits, userID, _ := strings.Cut(text, " ")
 	seconds, err := strconv.ParseInt(digits, 10, 64)
+	logout := Logout{UserID: userID, Cutoff: time.Unix(seconds, 0), Erasure: strings.HasPrefix(digits, erasureSign)}
 
-	return Logout{userID, time.Unix(seconds, 0)}, err == nil && notify.ValidUserID(userID)
+	return logout, err == nil && notify.ValidUserID(userID)
 }
 
 // Record stores a logout, and returns it with the cutoff that applies, which is never earlier than the user's previous
-// one. It works in a full Redis.
+// one. It works in a full Redis. An erasure stores the user's ID only if a node of 0.14.0 is running.
 func (s *Store) Record(ctx context.Context, l Logout) (Logout, error) {
+	now := l.Cutoff
+
+	if !l.Erasure || !s.allNew(ctx) {
+		cutoff, err := s.storeExpiring(ctx, l)
+		if err != nil {
+			return l, err
+		}
+
+		l.Cutoff = cutoff
+	}
+
+	cutoff, err := s.storeLasting(ctx, l, now)
+	if err != nil {
+		return l, err
+	}
+
+	l.Cutoff = cutoff
+
+	return l, nil
+}
+
+func (s *Store) storeExpiring(ctx context.Context, l Logout) (cutoff time.Time, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.timeout)
 	defer cancel()
 
-	mark := []string{markFamily.Of(s.keys, l.UserID)}
-	cutoff, err := markScript.Run(ctx, s.rdb, mark, l.Cutoff.Unix(), markLife.Milliseconds()).Int64()
+	mark := []string{expiringFamily.Of(s.keys, l.UserID)}
+	seconds, err := markScript.Run(ctx, s.rdb, mark, l.Cutoff.Unix(), markLife.Milliseconds(), l.sign()).Int64()
 	if err != nil {
-		return l, redisx.Unavailable("store a logout", err)
+		return cutoff, redisx.Unavailable("store a logout", err)
 	}
 
-	expired := l.Cutoff.Add(-recentLife).Unix()
-	l.Cutoff = time.Unix(cutoff, 0)
-
-	list := []string{recentFamily.Key(s.keys)}
-	err = recentScript.Run(ctx, s.rdb, list, l.UserID, cutoff, expired, markLife.Milliseconds()).Err()
-	if err != nil {
-		return l, redisx.Unavailable("list a logout", err)
+	args := []any{seconds, l.Cutoff.Add(-recentLife).Unix(), markLife.Milliseconds(), l.UserID}
+	if l.Erasure { // the list must still exist once the ID is removed, or 0.14.0 would ignore other users' marks
+		args = append(args, hashOf(l.UserID))
 	}
 
-	return l, nil
+	err = recentScript.Run(ctx, s.rdb, []string{expiringListFamily.Key(s.keys)}, args...).Err()
+	if err != nil {
+		return cutoff, redisx.Unavailable("list a logout", err)
+	}
+
+	return time.Unix(seconds, 0), nil
+}
+
+// storeLasting writes the list first, because no node looks for a mark unless a list exists.
+func (s *Store) storeLasting(ctx context.Context, l Logout, now time.Time) (cutoff time.Time, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.timeout)
+	defer cancel()
+
+	list := []string{ListFamily.Key(s.keys)}
+	err := recentScript.Run(ctx, s.rdb, list, l.Cutoff.Unix(), now.Add(-recentLife).Unix(), 0, hashOf(l.UserID)).Err()
+	if err != nil {
+		return cutoff, redisx.Unavailable("list a logout", err)
+	}
+
+	seconds, err := raiseScript.Run(ctx, s.rdb, []string{s.lastingKey(l.UserID)}, l.Cutoff.Unix()).Int64()
+	if err != nil {
+		return cutoff, redisx.Unavailable("store a logout", err)
+	}
+
+	return time.Unix(seconds, 0), nil
 }
 
 // Announce publishes a recorded logout on Channel.

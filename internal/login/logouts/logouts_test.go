@@ -1,6 +1,7 @@
 package logouts
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -18,7 +19,10 @@ const user = "auth0|5f"
 func subscribed(t *testing.T, rdb *redis.Client, hears *bool) *Store {
 	t.Helper()
 
-	s := New(rdb, redisx.Keyspace{Prefix: "shop:"}, time.Minute, func() bool { return *hears })
+	s := New(rdb, Options{
+		Keys: redisx.Keyspace{Prefix: "shop:"}, Timeout: time.Minute,
+		Hears: func() bool { return *hears }, AllHaveAbility: func(context.Context) bool { return true },
+	})
 	s.pageSize = 2
 	s.Subscribing()
 
@@ -33,7 +37,7 @@ func subscribed(t *testing.T, rdb *redis.Client, hears *bool) *Store {
 func record(t *testing.T, s *Store, userID string, cutoff time.Time) Logout {
 	t.Helper()
 
-	logout, err := s.Record(t.Context(), Logout{userID, cutoff})
+	logout, err := s.Record(t.Context(), Logout{UserID: userID, Cutoff: cutoff})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,13 +48,13 @@ func record(t *testing.T, s *Store, userID string, cutoff time.Time) Logout {
 func expectCutoff(t *testing.T, s *Store, want time.Time) {
 	t.Helper()
 
-	got, err := s.Cutoff(t.Context(), user)
-	if err != nil || !got.Equal(want) {
+	got, err := s.Lookup(t.Context(), user)
+	if err != nil || !got.Cutoff.Equal(want) {
 		t.Errorf("the cutoff is %v (%v), want %v", got, err, want)
 	}
 }
 
-func TestCutoffNeverMovesBackAndLastsThirtyDays(t *testing.T) {
+func TestCutoffNeverMovesBackAndExpiringKeysLastThirtyDays(t *testing.T) {
 	rdb := redistest.Start(t).Client()
 	s := subscribed(t, rdb, new(false))
 	cutoff := time.Now().Truncate(time.Second)
@@ -106,7 +110,7 @@ func TestNodeThatMayHaveMissedALogoutAsksRedis(t *testing.T) {
 	expectCutoff(t, s, cutoff)
 
 	s.Unsubscribed()
-	if checked := s.Cutoffs(t.Context(), []string{user}); len(checked) != 0 {
+	if checked := s.LookupAll(t.Context(), []string{user}); len(checked) != 0 {
 		t.Errorf("an unsubscribed node counts users as checked: %v", checked)
 	}
 
@@ -118,8 +122,8 @@ func TestNodeThatMayHaveMissedALogoutAsksRedis(t *testing.T) {
 	}
 
 	server.Kill()
-	_, err := s.Cutoff(t.Context(), "bo")
-	if !errors.Is(err, redisx.ErrUnavailable) || len(s.Cutoffs(t.Context(), []string{"bo"})) != 0 {
+	_, err := s.Lookup(t.Context(), "bo")
+	if !errors.Is(err, redisx.ErrUnavailable) || len(s.LookupAll(t.Context(), []string{"bo"})) != 0 {
 		t.Errorf("without Redis, a user counts as checked: %v", err)
 	}
 }
@@ -142,6 +146,7 @@ func TestHeardLogoutReplacesACachedMark(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("1800000000 auth0|5f")
 	f.Add("1800000000 ")
+	f.Add("+1800000000 ana")
 	f.Add("soon ana")
 
 	f.Fuzz(func(t *testing.T, text string) {

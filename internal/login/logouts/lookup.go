@@ -1,40 +1,77 @@
 package logouts
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"hash/maphash"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/auth"
+	"herald/internal/base/wakeup"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 )
 
-// Remember notes a logout that this node has heard or read.
+// marks holds the values of a user's two marks. A missing mark is "".
+type marks struct{ lasting, expiring string }
+
+func (m marks) isErasure() bool { return strings.HasPrefix(m.expiring, erasureSign) }
+
+func (m marks) logout() auth.Logout {
+	if m == (marks{}) {
+		return auth.Logout{}
+	}
+
+	seconds := max(keyschema.Number(m.lasting), keyschema.Number(m.expiring))
+
+	return auth.Logout{Cutoff: time.Unix(seconds, 0), NeedsIssueTime: m.expiring != "" && !m.isErasure()}
+}
+
+// cachedMarks is valid only during one subscription, because the node may miss a logout between two.
+type cachedMarks struct {
+	logout       auth.Logout
+	subscription int64
+}
+
+// Remember notes a logout that this node has heard.
 func (s *Store) Remember(l Logout) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.used.Store(true)
-	s.recent.Set(l.UserID, later(l.Cutoff, s.Recent(l.UserID)))
+	s.rememberLocked(hashOf(l.UserID), auth.Logout{Cutoff: l.Cutoff, NeedsIssueTime: !l.Erasure})
+
+	known := s.backend(l.UserID)
+	if known != nil {
+		s.setBackendLocked(l.UserID, *known)
+	}
 }
 
-// Recent returns the cutoff of a user's logout in the last minutes, or the zero time. It does not call Redis.
-func (s *Store) Recent(userID string) time.Time {
+func (s *Store) rememberLocked(hash string, l auth.Logout) {
+	earlier, _ := s.recent.Get(hash)
+
+	s.recent.Set(hash, earlier.Merge(l))
+	s.used.Store(true)
+}
+
+// Recent returns what the node has learned of a user's logouts in the last minutes. It does not call Redis.
+func (s *Store) Recent(userID string) auth.Logout {
 	if !s.used.Load() {
-		return time.Time{}
+		return auth.Logout{}
 	}
 
-	cutoff, _ := s.recent.Get(userID)
+	logout, _ := s.recent.Get(hashOf(userID))
 
-	return cutoff
+	return logout
 }
 
 // AllowsTickets reports whether the user's resume tickets may be issued and accepted. A ticket does not say when it was
 // issued, so none is accepted for as long as one from before the logout might be valid.
 func (s *Store) AllowsTickets(userID string) bool {
-	return s.upToDate() && time.Since(s.Recent(userID)) > recentLife
+	return s.upToDate() && time.Since(s.Recent(userID).Cutoff) > recentLife
 }
 
 // Subscribing must be called whenever the node has subscribed to Channel anew. Refresh must follow.
@@ -61,105 +98,164 @@ func (s *Store) Refresh(ctx context.Context) error {
 	defer s.attempted.Store(true)
 
 	subscription := s.subscriptions.Load()
-
-	for cursor := uint64(0); s.refreshed.Load() != subscription; {
-		pageCtx, cancel := context.WithTimeout(ctx, s.timeout)
-		entries, next, err := redisx.ZScan(pageCtx, s.rdb, recentFamily.Key(s.keys), cursor, "", s.pageSize)
-		cancel()
-		if err != nil {
-			return redisx.Unavailable("read the recent logouts", err)
-		}
-
-		for i := 0; i+1 < len(entries); i += 2 { // each user is followed by the score
-			s.Remember(Logout{entries[i], time.Unix(keyschema.Number(entries[i+1]), 0)})
-		}
-
-		cursor = next
-		if cursor == 0 {
-			s.refreshed.Store(subscription)
-		}
+	if s.refreshed.Load() == subscription {
+		return nil
 	}
+
+	hasExpiring, err := s.readList(ctx, expiringListFamily, hashOf)
+	if err != nil {
+		return err
+	}
+
+	if hasExpiring {
+		wakeup.Send(s.uncopied)
+	}
+
+	_, err = s.readList(ctx, ListFamily, func(hash string) string { return hash })
+	if err != nil {
+		return err
+	}
+
+	s.refreshed.Store(subscription)
 
 	return nil
 }
 
-// Cutoff returns the cutoff of the user's last logout, or the zero time if there was none in the last 30 days.
-func (s *Store) Cutoff(ctx context.Context, userID string) (time.Time, error) {
-	if s.hears() && s.upToDate() {
-		if !s.used.Load() {
-			return time.Time{}, nil
+// readList remembers the logouts in a list, and reports whether it has any.
+func (s *Store) readList(ctx context.Context, list *keyschema.Family, toHash func(entry string) string) (found bool, _ error) {
+	var cursor uint64
+
+	for {
+		pageCtx, cancel := context.WithTimeout(ctx, s.timeout)
+		entries, next, err := redisx.ZScan(pageCtx, s.rdb, list.Key(s.keys), cursor, "", s.pageSize)
+		cancel()
+		if err != nil {
+			return false, redisx.Unavailable("read the recent logouts", err)
 		}
 
-		// A logout that is newer than the cached mark is among the recent ones, which live longer than the cache.
-		mark, ok := s.cached.Get(userID)
-		if ok {
-			return later(mark, s.Recent(userID)), nil
+		s.mu.Lock()
+		for i := 0; i+1 < len(entries); i += 2 { // each entry is followed by its score
+			s.rememberLocked(toHash(entries[i]), auth.Logout{Cutoff: time.Unix(keyschema.Number(entries[i+1]), 0)})
+			found = true
+		}
+		s.mu.Unlock()
+
+		cursor = next
+		if cursor == 0 {
+			return found, nil
 		}
 	}
-
-	marks, err := s.read(ctx, []string{userID})
-	if err != nil {
-		return time.Time{}, err
-	}
-
-	s.cached.Set(userID, marks[userID])
-
-	return later(marks[userID], s.Recent(userID)), nil
 }
 
-// Cutoffs is Cutoff for the users of a node that has just subscribed. The result lacks the users whose marks could not
-// be read. It is empty while the node is unsubscribed, because the node would miss the next logout.
-func (s *Store) Cutoffs(ctx context.Context, userIDs []string) map[string]time.Time {
+// CheckUser fails with auth.ErrCredentials if a token on a user's route was logged out, and with redisx.ErrUnavailable
+// if that cannot be told.
+func (s *Store) CheckUser(ctx context.Context, p auth.Principal) error {
+	if !p.Issued.IsZero() {
+		s.active.Set(maphash.String(s.seed, p.UserID), struct{}{})
+	}
+
+	logout, err := s.Lookup(ctx, p.UserID)
+	if err != nil {
+		return err
+	}
+
+	return p.CheckLogout(logout)
+}
+
+// IsActive reports whether a user has shown this node a token with iat in the last minute or two.
+func (s *Store) IsActive(userID string) bool {
+	_, active := s.active.Get(maphash.String(s.seed, userID))
+
+	return active
+}
+
+// Lookup returns which of a user's tokens were logged out.
+func (s *Store) Lookup(ctx context.Context, userID string) (auth.Logout, error) {
+	subscription := s.subscriptions.Load()
+
+	if s.hears() && s.upToDate() {
+		if !s.used.Load() {
+			return auth.Logout{}, nil
+		}
+
+		// A logout that is newer than the cached marks is among the recent ones, which live longer than the cache.
+		cached, ok := s.cached.Get(userID)
+		if ok && cached.subscription == subscription {
+			return cached.logout.Merge(s.Recent(userID)), nil
+		}
+	}
+
+	found, err := s.read(ctx, []string{userID})
+	if err != nil {
+		return auth.Logout{}, err
+	}
+
+	logout := found[userID].logout()
+	s.cached.Set(userID, cachedMarks{logout, subscription})
+
+	return logout.Merge(s.Recent(userID)), nil
+}
+
+// LookupAll is Lookup for the users of a node that has just subscribed. The result lacks the users whose marks could
+// not be read. It is empty while the node is unsubscribed, because the node would miss the next logout.
+func (s *Store) LookupAll(ctx context.Context, userIDs []string) map[string]auth.Logout {
 	if s.unsubscribed.Load() {
 		return nil
 	}
 
-	if !s.upToDate() || s.used.Load() {
-		marks, _ := s.read(ctx, userIDs)
+	all := make(map[string]auth.Logout, len(userIDs))
 
-		return marks
+	if s.upToDate() && !s.used.Load() {
+		for _, userID := range userIDs {
+			all[userID] = auth.Logout{}
+		}
+
+		return all
 	}
 
-	none := make(map[string]time.Time, len(userIDs))
-	for _, userID := range userIDs {
-		none[userID] = time.Time{}
+	found, _ := s.read(ctx, userIDs)
+	for userID, m := range found {
+		all[userID] = m.logout()
 	}
 
-	return none
+	return all
 }
 
 // read returns the marks that it could read, and an error if it could not read all of them.
-func (s *Store) read(ctx context.Context, userIDs []string) (marks map[string]time.Time, err error) {
+func (s *Store) read(ctx context.Context, userIDs []string) (found map[string]marks, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 
-	keys := make([]string, len(userIDs))
-	for i, userID := range userIDs {
-		keys[i] = markFamily.Of(s.keys, userID)
+	// The expiring mark is read first, because it is removed only after the lasting one has been written.
+	keys := make([]string, 0, 2*len(userIDs))
+	for _, userID := range userIDs {
+		keys = append(keys, expiringFamily.Of(s.keys, userID), s.lastingKey(userID))
 	}
 
 	replies := make([]*redis.StringCmd, len(keys))
 	redisx.PipelineEach(ctx, s.rdb, keys, func(p redisx.Pipeline, i int) { replies[i] = p.Get(ctx, keys[i]) })
 
-	marks = make(map[string]time.Time, len(userIDs))
-	for i, reply := range replies {
-		switch {
-		case reply.Err() == nil:
-			marks[userIDs[i]] = time.Unix(keyschema.Number(reply.Val()), 0)
-		case errors.Is(reply.Err(), redis.Nil):
-			marks[userIDs[i]] = time.Time{}
-		default:
-			err = redisx.Unavailable("look up a logout", reply.Err())
+	found = make(map[string]marks, len(userIDs))
+	for i, userID := range userIDs {
+		expiring, lasting := replies[2*i], replies[2*i+1]
+
+		failure := cmp.Or(failureOf(expiring), failureOf(lasting))
+		if failure != nil {
+			err = redisx.Unavailable("look up a logout", failure)
+			continue
 		}
+
+		found[userID] = marks{lasting: lasting.Val(), expiring: expiring.Val()}
 	}
 
-	return marks, err
+	return found, err
 }
 
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
+// failureOf returns a reply's error. A missing key is none.
+func failureOf(reply *redis.StringCmd) error {
+	if errors.Is(reply.Err(), redis.Nil) {
+		return nil
 	}
 
-	return b
+	return reply.Err()
 }

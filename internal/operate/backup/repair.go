@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"herald/internal/delivery/sendcontrol"
+	"herald/internal/login/logouts"
 	"herald/internal/recipients"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/membership"
@@ -16,8 +17,8 @@ import (
 )
 
 // Repair makes the keys of restored data that are keyschema.Family.Repaired what they were in the replaced data, and
-// erases whoever was erased there. An erasure leaves no record, so it shows only as a user who is missing, or whose
-// history begins later than in the backup. Each step is safe to repeat.
+// erases whoever was erased there. An erasure shows only as a user who is missing, or whose history begins later than
+// in the backup. Its logout proves nothing, because the user may have come back. Each step is safe to repeat.
 type Repair struct {
 	// Erased lists the users whom Run erases.
 	Erased []string
@@ -133,7 +134,7 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		keys, err = b.copiedKeys(ctx, keys)
 		r.stale = append(r.stale, slices.DeleteFunc(keys, func(key string) bool {
 			_, inFile := r.keys[key]
-			return inFile || r.spares(key) || key == marksFamily.Key(b.o.Keys)
+			return inFile || r.spares(key) || r.isNeverRemoved(key)
 		})...)
 
 		return err
@@ -153,6 +154,13 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 	}
 
 	return nil
+}
+
+// isNeverRemoved reports whether a key stays even if the file lacks it. A file of release 0.14.0 has no lasting logouts.
+func (r *Repair) isNeverRemoved(key string) bool {
+	family := copiedFamily(key, r.b.o.Keys.Prefix)
+
+	return family == marksFamily || family == logouts.LastingFamily || family == logouts.ListFamily
 }
 
 // spares reports whether a key of a spared user stays. Their devices, sessions and topics do not, because those are
@@ -249,6 +257,11 @@ func (r *Repair) queueKey(ctx context.Context, p redisx.Pipeline, record keyReco
 	family := copiedFamily(record.Key, "")
 
 	if family == marksFamily { // the restored notifications do not descend from later backups
+		return
+	}
+
+	if family == logouts.LastingFamily { // the user may have been logged out again since the restore
+		logouts.QueueRaise(ctx, p, key, string(record.Values[1]))
 		return
 	}
 
