@@ -160,7 +160,7 @@ func (b *batch) authenticate() {
 	s := b.server
 	found, err := s.connects.sessions.UseEach(s.ctx, b.each(func(h *plainHandshake) string { return h.session }))
 	b.keep(func(i int, h *plainHandshake) bool {
-		if err != nil || !notify.ValidUserID(found[i].UserID) {
+		if err != nil || !notify.ValidUserID(found[i].UserID) || namesOtherUser(&h.http, found[i].UserID) {
 			return false
 		}
 		h.who = auth.Principal{Method: auth.MethodSession, UserID: found[i].UserID, SessionHandle: found[i].Handle, Expires: found[i].ExpiresAt}
@@ -228,7 +228,7 @@ func (h *plainHandshake) examine() bool {
 	}
 	a.CheckedAt = checked
 	if a.ByTicket = h.session == ""; a.ByTicket {
-		if !s.returns.Allow(h.who.UserID) {
+		if namesOtherUser(&h.http, h.who.UserID) || !s.returns.Allow(h.who.UserID) {
 			return false
 		}
 		s.ticketCounts.count(true, true)

@@ -3,10 +3,12 @@ package server
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/gofiber/fiber/v2"
+	"github.com/valyala/fasthttp"
 
 	"herald/auth"
 	"herald/internal/login"
@@ -33,7 +35,21 @@ const (
 	overWebSocket
 )
 
-// visit checks the credentials, or the resume ticket, and the Origin of a browser's request.
+// userParameter is the query parameter in which a page names the user whom it shows. It has the product's name,
+// because the browser client copies the query of the app's gateway URL into every request.
+const userParameter = "heraldUser"
+
+var errOtherUser = &problem{
+	status: fiber.StatusBadRequest, code: "other_user",
+	detail: "the credentials do not belong to the user that heraldUser names; clear the page, and connect again without heraldUser",
+}
+
+// namesOtherUser reports whether a request is meant for somebody other than userID.
+func namesOtherUser(r *fasthttp.RequestCtx, userID string) bool {
+	return slices.ContainsFunc(r.QueryArgs().PeekMulti(userParameter), func(named []byte) bool { return string(named) != userID })
+}
+
+// visit checks the credentials, or the resume ticket, the Origin and the named user of a browser's request.
 func (s *Server) visit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (visitor, error) {
 	v := visitor{since: time.Now()}
 	creds, ticket := s.offered(c, over)
@@ -59,6 +75,9 @@ func (s *Server) visit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		c.Locals(principalKey{}, p) // names the slot whose replicas must confirm
 	}
 	err := s.o.Origins.Admit(p.Method, rule, s.source(c))
+	if err == nil && namesOtherUser(c.Context(), p.UserID) { // after the Origin, so that other sites cannot guess who is logged in
+		return visitor{}, errOtherUser
+	}
 	if err == nil && countsAsRequest(c, over) && !s.own.Allow(p.UserID) { // pages of other sites do not use it up
 		err = errUserRequests
 	}
@@ -74,15 +93,20 @@ func (s *Server) source(c *fiber.Ctx) auth.Source {
 // is live, the ticket of a token counts as the token would.
 func (s *Server) returning(c *fiber.Ctx, ticket auth.Credential, creds auth.Credentials) (auth.Principal, bool) {
 	if p, ok := s.Tickets.Admit(ticket, creds); ok {
-		return p, s.returns.Allow(p.UserID)
+		return p, s.allowReturn(c, p.UserID)
 	}
 	cookies := auth.Credentials{Cookies: creds.Cookies}
 	creds.Cookies = nil
 	p, ok := s.Tickets.Admit(ticket, creds)
-	if !ok || p.Method != auth.MethodJWT || !s.returns.Allow(p.UserID) {
+	if !ok || p.Method != auth.MethodJWT || !s.allowReturn(c, p.UserID) {
 		return auth.Principal{}, false
 	}
 	return p, s.noneLive(c, cookies)
+}
+
+// allowReturn counts a connect with a user's resume ticket, unless visit will reject it as meant for another user.
+func (s *Server) allowReturn(c *fiber.Ctx, userID string) bool {
+	return namesOtherUser(c.Context(), userID) || s.returns.Allow(userID)
 }
 
 // noneLive reports whether all session cookies are refused. It counts possible guesses, and

@@ -98,7 +98,7 @@ const internalToClient = [
   'opened', 'pending', 'plan', 'position', 'post', 'reach', 'recalled', 'recent', 'remember', 'repeat', 'restart', 'resume', 'retryAfter',
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
   'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
-  'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'socket', 'supply', 'sync',
+  'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'shownUser', 'socket', 'supply', 'sync',
   'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 

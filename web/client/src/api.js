@@ -1,5 +1,4 @@
 import {failure} from './failure.js';
-import {Gateway} from './gateway.js';
 import {checked, expiry, trimmed} from './token.js';
 
 const MIN_TOKEN_LIFE = 30_000; // ms; a token that expires sooner is fetched again
@@ -19,13 +18,12 @@ export class Api {
   #sharedUntil = 0; // Date.now(); 0 once that call has ended
 
   /**
-   * @param {typeof globalThis} env
-   * @param {string|URL} url
+   * @param {import('./gateway.js').Gateway} gateway
    * @param {import('./types.js').Options} options
    * @param {(next: string|undefined) => void} changing is called with each result of the token function, before it is used
    */
-  constructor(env, url, options, changing) {
-    this.gateway = new Gateway(env, url);
+  constructor(gateway, options, changing) {
+    this.gateway = gateway;
     this.#options = options;
     this.#changing = changing;
   }
@@ -92,12 +90,13 @@ export class Api {
    * Returns the response's JSON. Rejects with `status` unless that is 200.
    *
    * @param {string} path
-   * @param {Parameters<Gateway['url']>[1]} query
+   * @param {Parameters<import('./gateway.js').Gateway['url']>[1]} query
    * @param {object} [body] makes it a POST
    * @param {string} [method] of a request without a body
    */
   async ask(path, query, body, method) {
-    const {status, data, reason} = await this.authorized((token) => this.gateway.ask(this.gateway.url(path, query), token, {body, method}));
+    const url = this.gateway.url(path, query);
+    const {status, data, reason} = await this.authorized((token) => this.gateway.ask(url, token, {body, method}));
     if (status !== 200) throw failure(reason, status);
     return data;
   }
@@ -107,19 +106,21 @@ export class Api {
    * @param {RequestInit & {leaving?: boolean}} [init] `leaving`: the page is ending, and cannot wait for a new token
    */
   async request(path, init) {
-    const send = (/** @type {string|undefined} */ token) => this.gateway.fetch(this.gateway.url(path), token, init);
+    const url = this.gateway.url(path);
+    const send = (/** @type {string|undefined} */ token) => this.gateway.fetch(url, token, init);
 
     return init?.leaving && this.jwt ? send(this.permit(this.jwt)) : this.authorized(send);
   }
 
   /**
-   * Returns a `request` that keeps the current token, also after the app has got another user's.
+   * Returns a `request` that keeps the current token and its user, also after another user has logged in.
    *
+   * @param {string|undefined} user
    * @returns {import('./types.js').Clear['request']}
    */
-  pinToken() {
+  pinToken(user) {
     const {token} = this.#options;
     const jwt = typeof token === 'function' ? this.jwt : token;
-    return (path, init) => this.gateway.fetch(this.gateway.url(path), jwt, init);
+    return (path, init) => this.gateway.fetch(this.gateway.url(path, {}, user), jwt, init);
   }
 }

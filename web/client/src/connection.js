@@ -262,7 +262,8 @@ export class Connection {
       return left > 0 ? this.#retry(lost.said, lost.code, left, true) : this.closeAs(lost);
     }
     if (!this.#token && (code === 4001 || code === 4002)) { // the app may have given the user a new session
-      this.lost = {said, code, until: Date.now() + NEW_COOKIE};
+      // With retryAfterMs, the app has rejected the gateway's copy of the cookie. If it rejects the browser's too, that is a logout.
+      this.lost = {said, code: retryAfterMs ? 4002 : code, until: Date.now() + NEW_COOKIE};
       this.#ticketUntil = 0;
       this.#o.sessionEnded(this.lost);
       return this.#retry(said, code, NEW_COOKIE, true);

@@ -14,28 +14,38 @@ import {onAbort} from './listen.js';
 export class Gateway {
   #env;
   #query;
+  #shownUser;
+  #otherUser;
 
   /**
    * @param {typeof globalThis} env
    * @param {string|URL} url the gateway or its /ws, relative to the page or absolute
+   * @param {() => string|undefined} shownUser whom the page belongs to, if that is known
+   * @param {() => void} otherUser is called when the gateway says that the credentials are not that user's
    */
-  constructor(env, url) {
+  constructor(env, url, shownUser, otherUser) {
     let text = String(url);
     // No relative URLs without a page, and no URL class that some runtimes have only in part.
     if (!/^\w+:/.test(text)) text = new URL(text, env.document?.baseURI ?? env.location?.href).href;
     const [, base, query] = /** @type {RegExpMatchArray} */ (text.match(/^([^?#]*?)(?:\/(?:ws)?)?(?:\?([^#]*))?(?:#.*)?$/));
     this.#env = env;
+    this.#shownUser = shownUser;
+    this.#otherUser = otherUser;
     this.#query = query ? query.split('&') : [];
     /** Without a slash at the end. */
     this.base = base.replace(/^ws/, 'http');
   }
 
   /**
+   * The URL ends with the user for whom the request is meant, and the gateway rejects it for anybody else. So get the URL
+   * before waiting for anything, such as a token.
+   *
    * @param {string} path
    * @param {Record<string, string|(string|number)[]|number|boolean|undefined>} [query] an array repeats the parameter
+   * @param {string} [heraldUser] default: the page's user
    */
-  url(path, query = {}) {
-    const parts = Object.entries(query).filter(([, v]) => v !== undefined)
+  url(path, query = {}, heraldUser = this.#shownUser()) {
+    const parts = Object.entries({...query, heraldUser}).filter(([, v]) => v !== undefined)
       .flatMap(([k, v]) => [v].flat().map((one) => `${k}=${encodeURIComponent(String(one))}`));
     parts.unshift(...this.#query.filter((part) => query[part.split('=')[0]] === undefined));
     return `${this.base}/${path}${parts.length ? (path.includes('?') ? '&' : '?') + parts.join('&') : ''}`;
@@ -57,11 +67,21 @@ export class Gateway {
    * @param {string|undefined} token
    * @param {RequestInit} [init]
    */
-  fetch(url, token, init) {
+  async fetch(url, token, init) {
     /** @type {Record<string, string>} */
     const headers = token ? {Authorization: `Bearer ${token}`} : {};
     if (init?.body) headers['Content-Type'] = 'application/json';
-    return this.#env.fetch(url, {headers, credentials: 'include', ...init});
+
+    const response = await this.#env.fetch(url, {headers, credentials: 'include', ...init});
+    if (response.status !== 400) return response;
+
+    // A request for a former user says nothing about the one whom the page shows by now.
+    const problem = await response.clone().json().catch(() => null);
+    const user = this.#shownUser();
+    const current = user && url.endsWith(`heraldUser=${encodeURIComponent(user)}`);
+    if (current && ['other_user', 'two_users'].includes(problem?.error)) this.#otherUser();
+
+    return response;
   }
 
   /**

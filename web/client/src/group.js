@@ -431,8 +431,8 @@ export class Group {
     }
   }
 
-  /** @param {any} m the status of a leader that is not open; up to 0.13.0 it has no `credentials` */
-  #takeStatus({state, credentials = ''}) {
+  /** @param {any} m the status of a leader that is not open */
+  #takeStatus({state, credentials}) {
     if (isRejection(state) && credentials !== this.#tab.credentials) this.#transition('otherCredentials');
     else this.#tab.setStatus(state);
   }

@@ -3,10 +3,6 @@ import {backoff} from './live-watcher.js';
 
 const MIN_INTERVAL = 300; // ms between two replacements, in which changes are collected
 const HELLO_TIME = 10_000; // ms
-const UPDATE_TIME = 30_000; // ms after which a gateway without live resources may have been updated
-
-/** @param {import('./tab.js').Tab} tab */
-export const isSupported = ({stream}) => stream.hello?.features?.includes('live');
 
 /**
  * Changes what a connection without a WebSocket watches. Such a connection names its resources in its request, so this
@@ -21,7 +17,7 @@ export class HttpWatches {
   #entries;
   #changed;
   #signal;
-  #notBefore; // Date.now()
+  #notBefore = 0; // Date.now()
   #failures = 0; // in a row
   #held = /** @type {object[]|undefined} */ (undefined); // during a replacement: the old request's live frames
 
@@ -35,9 +31,6 @@ export class HttpWatches {
     this.#entries = entries;
     this.#changed = changed;
     this.#signal = tab.connection.run.signal;
-
-    // A series of polls can outlive the node that sent its hello, so waiting for another hello is not enough.
-    this.#notBefore = isSupported(tab) ? 0 : Date.now() + UPDATE_TIME;
   }
 
   /** The Date.now() at which `advance` has something to do. */
@@ -138,7 +131,6 @@ export class HttpWatches {
   #gateway() {
     const {gateway} = this.#tab.api;
     const body = () => ({'watch': this.#entries()});
-    let accepted = false; // a poll with resources
 
     return {
       stream: gateway.stream.bind(gateway),
@@ -147,16 +139,7 @@ export class HttpWatches {
       fetch: (url, token, init) => gateway.fetch(url, token, {...init, method: 'POST', body: JSON.stringify(body())}),
 
       /** @type {typeof gateway.ask} */
-      ask: async (url, token, options) => {
-        if (!this.#entries().length) return gateway.ask(url, token, options);
-
-        // During an update, a poll may reach a node that has no live resources. The next one tries again.
-        const response = await gateway.ask(url, token, {...options, body: body()});
-        if (accepted && response.status === 405) return gateway.ask(`${url}&wait=2`, token, options);
-
-        accepted = true;
-        return response;
-      },
+      ask: (url, token, options) => gateway.ask(url, token, this.#entries().length ? {...options, body: body()} : options),
     };
   }
 }

@@ -1,4 +1,4 @@
-import {HttpWatches, isSupported} from './live-http.js';
+import {HttpWatches} from './live-http.js';
 import {backoff} from './live-watcher.js';
 
 const MAX_WATCHES = 50; // the gateway's limit for a connection
@@ -76,9 +76,6 @@ export class Watches {
 
   /** @param {Wish[]} wishes of all tabs */
   set(wishes) {
-    // An older gateway closes a WebSocket for good after ten unknown frames.
-    if (!this.#http && !isSupported(this.#tab)) return;
-
     const wanted = new Set(wishes.map(keyOf));
     for (const [key, watch] of this.#watches) {
       if (wanted.has(key)) continue;

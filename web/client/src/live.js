@@ -130,8 +130,8 @@ export class Live {
   }
 
   /**
-   * Tells the leader what this tab watches. A leader that stays silent cannot load this module, or has an older
-   * client, so this tab takes its place.
+   * Tells the leader what this tab watches. A leader that stays silent cannot load this module, so this tab
+   * takes its place.
    *
    * @param {Wish[]} wishes
    */

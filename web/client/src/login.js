@@ -4,7 +4,7 @@ export const REVOKED = 4002;
 /**
  * - `unknown`: no hello yet. `user` is a guess from the storage, and any user's hello is accepted.
  * - `active`: the page shows `user`. Only in this state does the client have a `userId`.
- * - `ended`: the page was cleared, but still belongs to `user`. Another user's hello closes the client.
+ * - `ended`: the page was cleared, but still belongs to `user`. Another user's credentials close the client.
  * - `reconnecting`: the page was cleared and has called `reconnect()`. Any user's hello is accepted.
  *
  * @typedef {'unknown'|'active'|'ended'|'reconnecting'} LoginState
@@ -16,7 +16,7 @@ export const REVOKED = 4002;
  * - `reconnect`: the page has called `reconnect()`.
  * - `loggedOut`: this tab or another has called `logout()`.
  * - `revoked`: the gateway has revoked the session, and no new session has replaced it.
- * - `otherUser`: a hello names another user than `user`.
+ * - `otherUser`: a hello, or the gateway's response to a request, shows that the credentials are not those of `user`.
  *
  * @typedef {'greeted'|'rejected'|'reconnect'|'loggedOut'|'revoked'|'otherUser'} LoginEvent
  */
@@ -58,6 +58,9 @@ export class Login {
   get state() { return this.#state; }
 
   get userId() { return this.#state === 'active' ? this.user : undefined; }
+
+  /** The only user for whom the page may act. It is undefined in the states that accept any user's hello. */
+  get shownUser() { return this.#state === 'ended' ? this.user : this.userId; }
 
   /**
    * The only place where the state changes, and where the page gets `clear`. An event without an entry in
@@ -129,7 +132,7 @@ export class Login {
     const userId = this.user;
 
     // By a second `clear`, the token may already be the next user's.
-    if (!this.#former || this.#former.userId !== userId) this.#former = {userId, request: api.pinToken()};
+    if (!this.#former || this.#former.userId !== userId) this.#former = {userId, request: api.pinToken(userId)};
     if (cause.loggedOut && userId !== undefined) store?.forget(userId);
 
     stream.counter.stop();

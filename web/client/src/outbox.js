@@ -35,7 +35,8 @@ export class Outbox {
     const {env, gateway, token} = this.#owner;
     for (let wait = RETRY_MIN; this.#queue.length;) {
       const {type, ...body} = this.#queue[0];
-      const answer = await token().then((t) => gateway.ask(gateway.url(`inbox/${type}`), t, {body})).catch(() => undefined);
+      const url = gateway.url(`inbox/${type}`);
+      const answer = await token().then((t) => gateway.ask(url, t, {body})).catch(() => undefined);
       const status = answer?.status ?? 503;
       if (status === 429 || status >= 500) {
         await this.#pause(env, Math.max(answer?.retryAfter ?? 0, wait * (0.5 + Math.random() / 2)));

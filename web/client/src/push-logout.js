@@ -102,7 +102,7 @@ async function settleLogin(request, userId) {
 }
 
 /**
- * Ends the subscription when a client's user logs out, or another user logs in. Returns its listener for `open`.
+ * Ends the subscription when a client's user logs out, or another user logs in.
  *
  * @param {import('./client.js').Client<any>} herald
  */
@@ -111,17 +111,15 @@ export function endPushAtLogout(herald) {
   const own = (path, init) => herald.request(path, init);
   let settled = false; // a reconnect in an old tab is no login, and must not end a newer user's subscription
 
-  const opened = (/** @type {{userId: string}} */ {userId}) => {
+  clients.add(herald);
+  herald.on('state', ({state}) => (state === 'closed' ? clients.delete(herald) : clients.add(herald)));
+  herald.on('open', ({userId}) => {
     requesters.set(userId, own);
     if (settled) return;
 
     settled = true;
     settleLogin(own, userId).catch(() => { settled = false; });
-  };
-
-  if (herald.state !== 'closed') clients.add(herald);
-  herald.on('state', ({state}) => (state === 'closed' ? clients.delete(herald) : clients.add(herald)));
-  herald.on('open', opened);
+  });
   herald.on('clear', ({userId, loggedOut, byGateway, request}) => {
     settled = false;
     if (userId) requesters.set(userId, request);
@@ -131,5 +129,4 @@ export function endPushAtLogout(herald) {
   });
 
   settlePush(own).catch(() => {});
-  return opened;
 }

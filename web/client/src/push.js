@@ -1,7 +1,7 @@
 import {takeClicks} from './clicks.js';
 import {coalesce, onReturn, whileAlive} from './lifecycle.js';
 import {ENDING, USER} from './push-keys.js';
-import {endPush, endPushAtLogout, settlePush} from './push-logout.js';
+import {endPush, settlePush} from './push-logout.js';
 import {locate, register, trusted} from './registration.js';
 import {subscribed, subscriber} from './subscriber.js';
 import {ask, checkLogin, statusOf} from './subscription.js';
@@ -33,11 +33,6 @@ export function followTray(herald) {
   following.add(herald);
   closeWhenRead(herald);
   takeClicks(herald);
-  if ('checkToken' in /** @type {object} */ (herald)) return;
-
-  // Up to 0.13.0, a client leaves the logout to this module.
-  const opened = endPushAtLogout(herald);
-  if (herald.state === 'open') herald.ready().then(opened, () => {});
 }
 
 /**
@@ -88,6 +83,7 @@ export class Push extends Base {
     herald.on('state', ({state, code}) => {
       this.#announce();
 
+      if (code === 4001) this.#renewed = false; // the gateway may have suspended the subscription
       if (state === 'closed' && code === 4001 && remembered) this.#disableIfEnded(remembered, asFormer).catch(() => {});
     });
     if (herald.state === 'open') herald.ready().then(({userId}) => this.#renew(userId), () => {});

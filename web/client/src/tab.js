@@ -1,5 +1,6 @@
 import {Api} from './api.js';
 import {Connection} from './connection.js';
+import {Gateway} from './gateway.js';
 import {Login, loginEventOf, REVOKED} from './login.js';
 import {followPage, isVisible} from './page.js';
 import {Renewal} from './renewal.js';
@@ -35,7 +36,7 @@ import {Viewing} from './viewing.js';
  *
  * A tab joins its user's group as soon as it has a user, from the storage or from a hello. Until then it
  * has a connection of its own. It leaves the group when it is frozen, on `close()` and `reconnect()`, and
- * when a hello names another user. A logout does not end the membership, so the tab hears of the next login.
+ * when the credentials are another user's. A logout does not end the membership, so the tab hears of the next login.
  */
 export class Tab {
   /** The connection's state, as the page is told. In a group it is usually the leader's. Changed by setStatus. */
@@ -85,8 +86,10 @@ export class Tab {
     this.#parts = parts;
     this.#since = options.since;
     this.#Group = options.share === false ? undefined : parts.Group;
-    this.api = new Api(this.env, url, options, (next) => this.#checkUser(next));
-    this.store = parts.Store && new parts.Store(this.env, `herald ${this.api.gateway.base}`, options.store);
+
+    const gateway = new Gateway(this.env, url, () => this.login.shownUser, () => this.#requestRejected());
+    this.api = new Api(gateway, options, (next) => this.#checkUser(next));
+    this.store = parts.Store && new parts.Store(this.env, `herald ${gateway.base}`, options.store);
     this.stream = new Stream(this);
 
     this.#prepare();
@@ -275,8 +278,8 @@ export class Tab {
   }
 
   /**
-   * Clears the page at once if the token function has returned what looks like another user's token. The hello on
-   * a new connection of this tab's own then says whose it is.
+   * Clears the page at once if the token function has returned what looks like another user's token. A new connection
+   * of this tab's own then shows whether it is.
    *
    * @param {string|undefined} next
    */
@@ -295,10 +298,15 @@ export class Tab {
     if (this.phase === 'running' && this.status.state !== 'closed') this.connection.start();
   }
 
-  /** @param {string} userId whom the credentials belong to now */
+  /** The gateway has rejected a request for the page's user. Only the first of several such responses clears the page. */
+  #requestRejected() {
+    if (!this.api.mismatch || this.status.state !== 'closed') this.#meetOtherUser();
+  }
+
+  /** @param {string} [userId] whom the credentials belong to now, if a hello has said so */
   #meetOtherUser(userId) {
-    const {state, user} = this.login;
-    const accepted = state === 'unknown' || state === 'reconnecting';
+    const {state, shownUser} = this.login;
+    const accepted = !shownUser;
     this.api.mismatch = !accepted;
     this.tabGroup?.doubt();
     this.#disconnect();
@@ -307,7 +315,7 @@ export class Tab {
     this.login.transition('otherUser');
 
     if (accepted) this.#load(userId);
-    else this.setStatus({state: 'closed', reason: `This page shows ${user}, but the browser is logged in as ${userId}. Reload the page, or call reconnect().`});
+    else this.setStatus({state: 'closed', reason: `This page shows ${shownUser}, but the browser is logged in as another user. Reload the page, or call reconnect().`});
   }
 
   // Starting and stopping.

@@ -22,15 +22,19 @@ const LOAD_RETRIES = 30; // a second apart, until a new page has loaded push.js
   const webKit = /^(?!.*Chrom(e|ium)\/).*AppleWebKit/.test(worker.navigator?.userAgent ?? '');
 
   /**
-   * A request with the user's cookies.
+   * A request with the browser's cookies.
    *
+   * @param {string|undefined} user the subscription's owner; the gateway rejects anybody else's cookie
    * @param {string} path
    * @param {object} [body]
    * @param {string} [method] with a body
    */
-  const ask = (path, body, method = 'POST') => fetch(new URL(path, gateway), {
-    credentials: 'include', ...(body && {method, headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)}),
-  });
+  const ask = (user, path, body, method = 'POST') => {
+    const url = new URL(path, gateway);
+    if (user) url.searchParams.set('heraldUser', user);
+
+    return fetch(url, {credentials: 'include', ...(body && {method, headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)})});
+  };
 
   /** @param {any} message */
   const show = async ({title, navigate, data, ...options}) => {
@@ -43,8 +47,14 @@ const LOAD_RETRIES = 30; // a second apart, until a new page has loaded push.js
   /** @param {Promise<Response>} request */
   const ok = (request) => request.then((response) => response.ok, () => false);
 
-  /** @returns {Promise<string|undefined>} */
-  const cookieUser = () => ask('poll?wait=0').then((response) => response.json()).then(({hello}) => hello?.userId, () => undefined);
+  /**
+   * Whether the cookie is a user's; undefined if that is not known. Nodes of 0.14.0 do not check it themselves.
+   *
+   * @param {string} user
+   * @returns {Promise<boolean|undefined>}
+   */
+  const hasCookie = (user) => ask(user, 'poll?wait=0').then((response) => response.json())
+    .then(({hello, error}) => (error === 'other_user' ? false : hello && hello.userId === user), () => undefined);
 
   /**
    * Opens a notification and marks it as read: through a page, else with the cookie, unless that is another user's,
@@ -60,10 +70,10 @@ const LOAD_RETRIES = 30; // a second apart, until a new page has loaded push.js
     const markInPage = async () => yes(await pages(), {read: id, user});
     if (!id || await markInPage()) return;
 
-    const sameUser = !user || user === (await cookieUser() ?? user);
-    if (sameUser && await ok(ask('inbox/state', {ids: [id], read: true}))) return;
+    const sameUser = !user || await hasCookie(user) !== false;
+    if (sameUser && await ok(ask(user, 'inbox/state', {ids: [id], read: true}))) return;
 
-    if (known && await ok(ask('push/read', {userId: user, subscription: known.subscription, id}))) return;
+    if (known && await ok(ask(user, 'push/read', {userId: user, subscription: known.subscription, id}))) return;
     if (!opened) return;
 
     for (let i = 0; i < LOAD_RETRIES && !await markInPage(); i++) await sleep(1_000);
@@ -93,14 +103,14 @@ const LOAD_RETRIES = 30; // a second apart, until a new page has loaded push.js
    */
   const replace = async ({oldSubscription, newSubscription}) => {
     const known = await subscriber();
-    const key = known?.key ?? oldSubscription?.options?.applicationServerKey ?? (newSubscription ? '' : (await (await ask('push/key')).json()).key);
+    const user = known?.userId;
+    const key = known?.key ?? oldSubscription?.options?.applicationServerKey ?? (newSubscription ? '' : (await (await ask(user, 'push/key')).json()).key);
     const subscription = JSON.parse(JSON.stringify(newSubscription ??
       await worker.registration.pushManager.subscribe({userVisibleOnly: true, applicationServerKey: key})));
-    const cookieOf = await cookieUser();
-    if ((!known || known.userId === cookieOf) && await ok(ask('push/subscriptions', {...subscription, locale: known?.locale}))) {
+    if ((!user || await hasCookie(user)) && await ok(ask(user, 'push/subscriptions', {...subscription, locale: known?.locale}))) {
       const endpoint = oldSubscription?.endpoint; // without it, the push service tells the gateway
-      if (endpoint && endpoint !== subscription.endpoint) await ok(ask('push/subscriptions', {endpoint}, 'DELETE'));
-    } else if (!known || !await ok(ask('push/replacement', {userId: known.userId, old: known.subscription, new: subscription}))) {
+      if (endpoint && endpoint !== subscription.endpoint) await ok(ask(user, 'push/subscriptions', {endpoint}, 'DELETE'));
+    } else if (!known || !await ok(ask(user, 'push/replacement', {userId: user, old: known.subscription, new: subscription}))) {
       await yes(await pages(), {key, subscription}); // one that is connected has a token; otherwise the next page renews it
       return;
     }

@@ -90,8 +90,9 @@ export class Gateway {
   holds = false; // a proxy holds back event streams
   only = ''; // the one path that a proxy passes on
   userId = '42'; // unless a token has the claim `user`
-  live = undefined; // a LiveResources, if the gateway has that feature
-  rejectsPosts = false; // to /events and /poll, as an older node does
+  live = undefined; // a LiveResources, if the test watches any
+  rejectsPosts = false; // to /events and /poll, as a proxy may
+  checksUser = true; // 0.14.0 ignores the user that a request names
   requests = []; // each with its path and its user
 
   constructor(clock, random) {
@@ -109,6 +110,11 @@ export class Gateway {
     return this.status || (exp * 1000 <= this.clock.now ? 401 : status);
   }
 
+  /** Whether a request names another user than its credentials do. */
+  isOtherUser({searchParams}, token) {
+    return this.checksUser && searchParams.has('heraldUser') && searchParams.get('heraldUser') !== this.userOf(token);
+  }
+
   /** Takes an ack once it has crossed the link. */
   acknowledge(frame) {
     this.clock.after(this.delay, null, () => { if (this.acks.push(frame) > 100) this.acks.shift(); });
@@ -123,7 +129,7 @@ export class Gateway {
 
   after(since) { return this.log.slice(lowerBound(this.log, since + 1)).map((id) => ({type: 'notification', id, ts: id, message: id})); }
 
-  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden', ...(this.live ? ['live'] : [])]}; }
+  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden', 'live']}; }
 
   /** Some device has read. */
   markRead(upTo) {
@@ -349,9 +355,10 @@ export class Tab {
       signal?.addEventListener('abort', fail);
       if (!online) return this.random() < 0.5 ? void this.clock.after(this.random.below(2000), this, fail) : undefined;
       const answer = (status, data, body) => this.clock.after(gateway.delay + 1 + this.random.below(50), this, () =>
-        resolve({status, ok: status === 200, json: async () => data, headers: {get: () => null}, body}));
+        resolve({status, ok: status === 200, json: async () => data, clone() { return this; }, headers: {get: () => null}, body}));
       if (path === 'health/live') return answer(200, {});
       if (gateway.statusFor(token)) return answer(gateway.statusFor(token), {detail: 'refused'});
+      if (gateway.isOtherUser(url, token)) return answer(400, {error: 'other_user', detail: 'another user'});
       if (gateway.requests.push({path, user: gateway.userOf(token)}) > 1_000) gateway.requests.shift();
       if (gateway.only && path !== gateway.only) return answer(404, {});
       if (path === 'ws') return answer(426, {});
@@ -413,7 +420,7 @@ class Socket extends Link {
   constructor(tab, url, token) {
     super(tab, token);
     const {gateway, online} = tab.browser;
-    if (!online || gateway.strips || gateway.statusFor(token)) return void this.later(() => this.#close(1006));
+    if (!online || gateway.strips || gateway.statusFor(token) || gateway.isOtherUser(url, token)) return void this.later(() => this.#close(1006));
     const since = url.searchParams.get('since');
     this.later(() => { if (!this.#closed) gateway.join(this, since === null ? undefined : Number(since)); });
   }

@@ -455,7 +455,7 @@ test('a ticket replaces the credentials for ten minutes, and is dropped when it 
   world.answers.ws = problem(401);
   current().drop();
   await settle();
-  assert.equal(world.requests[0].url.search, '?since=100&ticket=one');
+  assert.equal(world.requests[0].url.search, '?since=100&ticket=one&heraldUser=42');
   assert.equal(run.state().retryInMs, 0);
   await advance(0);
   assert.deepEqual(current().protocols, ['herald.v1', 'bearer.t.2']);
@@ -529,13 +529,13 @@ test('where streams are held back too, notifications arrive by polling', async (
   await advance(0);
   polls[1].answer(null, 204);
   await settle();
-  assert.equal(polls[2].url.search, '?since=100&changed=0&quiet=1');
+  assert.equal(polls[2].url.search, '?since=100&changed=0&quiet=1&heraldUser=42');
   polls[2].answer({frames: [{type: 'notification', id: 101, message: 1}, {type: 'notification', id: 102, message: 2}], last: 102, hello: {...hello, changed: 7, read: 101, unread: 1, unseen: 1}});
   await settle();
   assert.deepEqual(run.of('notification').map((n) => n.id), [101, 102]);
   assert.deepEqual(run.of('read'), [{type: 'read', upTo: 101, unread: 1, unseen: 1}]);
   await advance(200);
-  assert.equal(polls[3].url.search, '?since=102&changed=7&quiet=1');
+  assert.equal(polls[3].url.search, '?since=102&changed=7&quiet=1&heraldUser=42');
   polls[3].answer({frames: [{type: 'bye', code: 4101, reason: 'draining', retryAfterMs: 2000}], last: 102, hello});
   await settle();
   assert.deepEqual([run.state().code, run.state().retryInMs], [4101, 4000]);

@@ -231,22 +231,8 @@ live('an invalid name is reported, and never sent', async ({resources, pass, con
   logged.mock.restore();
 });
 
-live('the client waits for a gateway that has the feature', async ({gateway, resources, pass, connect}) => {
-  gateway.live = undefined;
-  const tab = await connect();
-  resources.allow('t');
-  const seen = watch(tab, 't');
-  await pass(30_000);
-  assert.deepEqual(gateway.requests.filter(({path}) => path.includes('watch')), []);
-
-  gateway.live = resources;
-  gateway.close();
-  await pass(5_000);
-  assert.deepEqual([seen.calls, seen.denials], [['undefined!'], []]);
-});
-
 for (const transport of ['events', 'polls']) {
-  live(`an older node that rejects the request ends no connection (${transport})`, async ({gateway, resources, pass, connect}) => {
+  live(`a proxy that rejects the request ends no connection (${transport})`, async ({gateway, resources, pass, connect}) => {
     const tab = await connect();
     tab.states.length = 0;
     resources.allow('t');
@@ -261,27 +247,6 @@ for (const transport of ['events', 'polls']) {
     assert.deepEqual([seen.calls, tab.got, tab.states], [['undefined!'], gateway.log, []]);
   }, TRANSPORTS[transport]);
 }
-
-live('polls that began on an older node start to watch after the update', async ({gateway, resources, pass, connect}) => {
-  Object.assign(gateway, {live: undefined, rejectsPosts: true});
-  const tab = await connect();
-  resources.allow('t');
-  const seen = watch(tab, 't');
-  await pass(60_000);
-
-  Object.assign(gateway, {live: resources, rejectsPosts: false});
-  await pass(31_000);
-  assert.deepEqual(seen.calls, ['undefined!']);
-
-  tab.states.length = 0;
-  gateway.rejectsPosts = true;
-  resources.update('t', 'a');
-  await pass(1_000);
-  resources.update('t', 'b');
-  gateway.rejectsPosts = false;
-  await pass(30_000);
-  assert.deepEqual([seen.calls, tab.states], [['undefined!', 'a!', 'b'], []]);
-}, TRANSPORTS.polls);
 
 live('a tab that is hidden for ten seconds stops watching, and catches up', async ({resources, pass, connect}) => {
   const tab = await connect();

@@ -34,6 +34,37 @@ for (const code of [4001, 4002]) {
   });
 }
 
+/** Closes the connection as the gateway does when the app has rejected its copy of the cookie. */
+function rejectCopy() {
+  current().frame({type: 'bye', code: 4001, reason: 'credentials expired', retryAfterMs: 1_000});
+  current().drop(4001);
+}
+
+test('after the app has rejected the gateway\'s copy of the cookie, the browser\'s own goes on without a clear', async () => {
+  const {client} = await connected({}, {ticket: 'old'});
+  const cleared = clears(client);
+
+  rejectCopy();
+  await advance(1_000);
+  current().hello();
+
+  assert.deepEqual([current().protocols, client.state, cleared], [['herald.v1'], 'open', []]);
+});
+
+test('if the app rejects the browser\'s own cookie too, the user has logged out', async () => {
+  const run = await connected();
+  const cleared = [];
+  run.client.on('clear', ({loggedOut, byGateway}) => cleared.push([loggedOut, byGateway]));
+  world.answers.ws = problem(401);
+
+  rejectCopy();
+  await advance(1_000);
+  current().drop();
+  await settle();
+
+  assert.deepEqual([run.state().state, run.state().code, cleared], ['closed', 4002, [[true, true]]]);
+});
+
 for (const logout of [true, false]) {
   test(`a revocation is forgotten by ${logout ? 'logout() and ' : ''}reconnect(): the new cookie may be late`, async () => {
     const {client} = await connected();

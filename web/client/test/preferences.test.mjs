@@ -235,7 +235,7 @@ test("a workspace's store that gets 404 leaves the general one working", async (
 });
 
 test("a path's query is joined with the client's", () => {
-  assert.equal(new Gateway(globalThis, 'https://a.test/ws?b=1').url('preferences?include=options'), 'https://a.test/preferences?include=options&b=1');
+  assert.equal(new Gateway(globalThis, 'https://a.test/ws?b=1', () => undefined).url('preferences?include=options'), 'https://a.test/preferences?include=options&b=1');
 });
 
 /** A store for Acme, or with `inAcme` undefined the general one, whose changes stay pending. */

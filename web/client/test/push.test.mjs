@@ -25,7 +25,7 @@ function browser(stored = new Map()) {
 test('a page that a click has opened marks the notification as read once it is connected', () => {
   const ask = browser();
   const marked = [];
-  new Push({state: 'connecting', on() {}, checkToken() {}, mark: (id, as) => marked.push([id, as])}); // mark waits for the connection
+  new Push({state: 'connecting', on() {}, mark: (id, as) => marked.push([id, as])}); // mark waits for the connection
   const answers = ask({read: 7});
   assert.deepEqual({marked, answers}, {marked: [[7, {read: true}]], answers: [false]});
 });
@@ -121,6 +121,24 @@ test('a page that returns reads the status of its subscription once to renew it'
   for (let i = 0; i < 5; i++) await settle();
 
   await happen('pageshow');
+  for (let i = 0; i < 5; i++) await settle();
+
+  assert.deepEqual(paths(), ['key', 'subscriptions', 'key', 'subscriptions']);
+});
+
+test('a page renews its subscription after a reconnect that follows 4001', async () => {
+  browser(new Map([['herald push', '42']]));
+  Notification.permission = 'granted';
+  navigator.serviceWorker.getRegistration = async () => undefined;
+  navigator.serviceWorker.register = async () => ({active: {}, pushManager: {subscribe: async () => ({endpoint: 'e'})}});
+  world.answers.key = ({url}) => Object.defineProperty(json({key: 'k'})(), 'url', {value: url.href});
+  world.answers.subscriptions = json({});
+  new Push((await connected()).client);
+  for (let i = 0; i < 5; i++) await settle();
+
+  current().drop(4001);
+  await advance(1_000);
+  current().hello();
   for (let i = 0; i < 5; i++) await settle();
 
   assert.deepEqual(paths(), ['key', 'subscriptions', 'key', 'subscriptions']);

@@ -689,7 +689,7 @@ inBrowser('another user who has logged in sees nothing of the first one, and the
   assert.equal(gateway.open.size, 1);
   assert.deepEqual([bob.client.state, bob.got], ['open', []]);
   assert.equal(alice.client.state, 'closed');
-  assert.match(alice.states.at(-1).reason, /shows 42, but the browser is logged in as 43/);
+  assert.match(alice.states.at(-1).reason, /shows 42, but the browser is logged in as another user/);
   alice.client.reconnect();
   await clock.pass(5_000);
   assert.equal(alice.client.state, 'open');

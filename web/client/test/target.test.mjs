@@ -29,5 +29,5 @@ test('the position replaces a since in the URL', async () => {
   current().notify(101);
   current().drop(1011);
   await advance(500);
-  assert.equal(current().url.search, '?a=b&since=101&quiet=1');
+  assert.equal(current().url.search, '?a=b&since=101&quiet=1&heraldUser=42');
 });

@@ -253,7 +253,7 @@ test('the counts of things come from one request, and follow new notifications',
   const tally = new Tally(client, () => {}, ['a', 'b']);
   tally.follow(undefined, true);
   await advance(100);
-  assert.deepEqual([tally.things, world.requests.map(({url}) => url.search)], [{a: 1}, ['?about=a&about=b']]);
+  assert.deepEqual([tally.things, world.requests.map(({url}) => url.search)], [{a: 1}, ['?about=a&about=b&heraldUser=42']]);
 
   world.answers.counts = json({about: {a: 2}});
   await notify({id: 101, about: 'a'});

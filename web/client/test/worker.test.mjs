@@ -58,13 +58,15 @@ const databaseWith = (record) => ({open() {
 /**
  * Clicks one of Ana's notifications while the site is closed, and returns the worker's POST requests.
  *
- * @param {{data?: object, cookie?: string, responses?: number[]}} setup `cookie`: whom it logs in.
- *   `responses`: of /push/read, before it succeeds.
+ * @param {{data?: object, cookie?: string, responses?: number[], checksUser?: boolean}} setup `cookie`: whom it logs in.
+ *   `responses`: of /push/read, before it succeeds. `checksUser`: false for a node of 0.14.0.
  */
-async function click({data = {id: 7}, cookie, responses = []}) {
+async function click({data = {id: 7}, cookie, responses = [], checksUser = true}) {
   const [listeners, posted] = [{}, []];
-  const fetch = async ({pathname}, {body}) => {
+  const fetch = async ({pathname, searchParams}, {body}) => {
+    assert.equal(searchParams.get('heraldUser'), 'ana');
     if (body) posted.push([pathname, JSON.parse(body)]);
+    if (checksUser && cookie === 'bob' && pathname === '/herald/poll') return Response.json({error: 'other_user'}, {status: 400});
     if (pathname !== '/herald/push/read') return Response.json({hello: {userId: cookie}}, {status: cookie ? 200 : 401});
 
     const status = responses.shift() ?? 204;
@@ -93,6 +95,7 @@ test('without a cookie, a click is marked with the secret of the subscription', 
 test('a click uses the cookie of its own user, and never that of another', async () => {
   assert.deepEqual(await click({cookie: 'ana'}), [byCookie]);
   assert.deepEqual(await click({cookie: 'bob'}), [bySecret]);
+  assert.deepEqual(await click({cookie: 'bob', checksUser: false}), [bySecret]);
 });
 
 test('a click on a digest of several marks nothing', async () => {

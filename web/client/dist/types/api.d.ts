@@ -1,18 +1,16 @@
-import { Gateway } from './gateway.js';
 /** Requests to the gateway with the user's credentials: a token if the app has one, and the cookies. */
 export declare class Api {
     #private;
-    gateway: Gateway;
+    gateway: import("./gateway.js").Gateway;
     logins: number;
     mismatch: boolean;
     jwt: string | undefined;
     /**
-     * @param {typeof globalThis} env
-     * @param {string|URL} url
+     * @param {import('./gateway.js').Gateway} gateway
      * @param {import('./types.js').Options} options
      * @param {(next: string|undefined) => void} changing is called with each result of the token function, before it is used
      */
-    constructor(env: typeof globalThis, url: string | URL, options: import('./types.js').Options, changing: (next: string | undefined) => void);
+    constructor(gateway: import('./gateway.js').Gateway, options: import('./types.js').Options, changing: (next: string | undefined) => void);
     /** @param {boolean} [fresh] calls the token function even if its last token is still valid */
     token(fresh?: boolean): Promise<string | undefined>;
     /**
@@ -36,11 +34,11 @@ export declare class Api {
      * Returns the response's JSON. Rejects with `status` unless that is 200.
      *
      * @param {string} path
-     * @param {Parameters<Gateway['url']>[1]} query
+     * @param {Parameters<import('./gateway.js').Gateway['url']>[1]} query
      * @param {object} [body] makes it a POST
      * @param {string} [method] of a request without a body
      */
-    ask(path: string, query: Parameters<Gateway['url']>[1], body?: object, method?: string): Promise<any>;
+    ask(path: string, query: Parameters<import('./gateway.js').Gateway['url']>[1], body?: object, method?: string): Promise<any>;
     /**
      * @param {string} path
      * @param {RequestInit & {leaving?: boolean}} [init] `leaving`: the page is ending, and cannot wait for a new token
@@ -49,9 +47,10 @@ export declare class Api {
         leaving?: boolean;
     }): Promise<Response>;
     /**
-     * Returns a `request` that keeps the current token, also after the app has got another user's.
+     * Returns a `request` that keeps the current token and its user, also after another user has logged in.
      *
+     * @param {string|undefined} user
      * @returns {import('./types.js').Clear['request']}
      */
-    pinToken(): import('./types.js').Clear['request'];
+    pinToken(user: string | undefined): import('./types.js').Clear['request'];
 }

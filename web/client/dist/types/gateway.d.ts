@@ -30,13 +30,19 @@ export declare class Gateway {
     /**
      * @param {typeof globalThis} env
      * @param {string|URL} url the gateway or its /ws, relative to the page or absolute
+     * @param {() => string|undefined} shownUser whom the page belongs to, if that is known
+     * @param {() => void} otherUser is called when the gateway says that the credentials are not that user's
      */
-    constructor(env: typeof globalThis, url: string | URL);
+    constructor(env: typeof globalThis, url: string | URL, shownUser: () => string | undefined, otherUser: () => void);
     /**
+     * The URL ends with the user for whom the request is meant, and the gateway rejects it for anybody else. So get the URL
+     * before waiting for anything, such as a token.
+     *
      * @param {string} path
      * @param {Record<string, string|(string|number)[]|number|boolean|undefined>} [query] an array repeats the parameter
+     * @param {string} [heraldUser] default: the page's user
      */
-    url(path: string, query?: Record<string, string | (string | number)[] | number | boolean | undefined>): string;
+    url(path: string, query?: Record<string, string | (string | number)[] | number | boolean | undefined>, heraldUser?: string): string;
     /**
      * The URL of a stream. It asks for notifications in quiet hours too, unless the app's URL has `quiet=0`.
      *

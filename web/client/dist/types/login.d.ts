@@ -18,6 +18,8 @@ export declare class Login {
     constructor(tab: import('./tab.js').Tab);
     get state(): LoginState;
     get userId(): string | undefined;
+    /** The only user for whom the page may act. It is undefined in the states that accept any user's hello. */
+    get shownUser(): string | undefined;
     /**
      * The only place where the state changes, and where the page gets `clear`. An event without an entry in
      * NEXT keeps the state, but a logout clears the page in every state.

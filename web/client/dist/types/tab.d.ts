@@ -23,7 +23,7 @@ export type LiveCall = [about: string | number, handler: (update: any) => void, 
  *
  * A tab joins its user's group as soon as it has a user, from the storage or from a hello. Until then it
  * has a connection of its own. It leaves the group when it is frozen, on `close()` and `reconnect()`, and
- * when a hello names another user. A logout does not end the membership, so the tab hears of the next login.
+ * when the credentials are another user's. A logout does not end the membership, so the tab hears of the next login.
  */
 export declare class Tab {
     #private;

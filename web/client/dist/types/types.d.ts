@@ -499,13 +499,8 @@ export type Page<Message = any> = {
      */
     unread: number;
     /**
-     * The words that you searched for. A page of search results can be empty even though `next`
-     * leads to more.
-     */
-    q?: string;
-    /**
      * To get the following page, pass this value as `before`, or as `after` if your query used
-     * `after`. It is `null` on the last page.
+     * `after`. It is `null` on the last page. A page of search results can be empty even though `next` leads to more.
      */
     next: number | null;
     /**
@@ -892,10 +887,8 @@ export type Shows = (labels: Labels) => boolean | undefined;
  * @property {number} last The ID of the user's newest notification.
  * @property {number} read The read position: every notification up to and including this ID is read.
  * @property {number} unread The number of unread notifications.
- * @property {string} [q] The words that you searched for. A page of search results can be empty even though `next`
- *   leads to more.
  * @property {number|null} next To get the following page, pass this value as `before`, or as `after` if your query used
- *   `after`. It is `null` on the last page.
+ *   `after`. It is `null` on the last page. A page of search results can be empty even though `next` leads to more.
  * @property {number} [unseen] The number of unread notifications that have arrived since the user last opened the
  *   inbox.
  * @property {number} [oldest] Every notification with a lower ID than this has been removed. If `room` is present and
