@@ -53,6 +53,9 @@ export class Device {
   constructor(herald) {
     this.#herald = herald;
     herald.on('open', () => this.#sync());
+    herald.on('state', ({code}) => {
+      if (code === 4001) this.#sent = ''; // the gateway may have suspended the device
+    });
     herald.on('clear', ({loggedOut, byGateway, request}) => this.#enqueue(async () => {
       this.#sent = ''; // the gateway ends a device with its session, and the user may get a new one
       if (byGateway) this.#show({});

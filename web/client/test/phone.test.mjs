@@ -92,6 +92,18 @@ test('a device follows its locale, platform and token', async () => {
   }
 });
 
+test('a device registers again after 4001, which may have suspended it', async () => {
+  Object.assign(world.answers, {devices: json({id: 'a'})});
+  new Device((await connected()).client).set({app: 'expo', token: 'a'});
+  await requests();
+
+  current().drop(4001);
+  await advance(1_000);
+  current().hello();
+
+  assert.deepEqual(await requests(), ['POST /devices {"app":"expo","token":"a"}']);
+});
+
 test('a logout removes the device with the old credentials', async () => {
   const {client, device} = await registered();
   let authorization;
