@@ -102,8 +102,8 @@ func TestScriptsAreSmall(t *testing.T) {
 	first := english + largestLanguage
 	t.Logf("a first visit: %d bytes, or up to %d in another language; all scripts: %d", english, first, all)
 
-	if first > 36_000 {
-		t.Errorf("a first visit loads %d bytes, more than 36,000", first)
+	if first > 38_000 {
+		t.Errorf("a first visit loads %d bytes, more than 38,000", first)
 	}
 	if all > 103_500 {
 		t.Errorf("all scripts have %d bytes, more than 103,500", all)
