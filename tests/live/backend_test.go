@@ -93,6 +93,8 @@ type accessRequest struct {
 	Deny    []string `json:"deny,omitempty"`
 	TTL     int      `json:"ttl,omitempty"`
 	Viewers bool     `json:"viewers,omitempty"`
+
+	NoWorkspace bool `json:"noWorkspace,omitempty"`
 }
 
 type accessResponse struct{ Refused []string }
@@ -137,12 +139,13 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 		users := [][]string{{user}, {user, "passer-by"}, {"passer-by", user}}[len(s.denials)%3]
 
 		d.covers = func(u string, other resource) bool { return slices.Contains(users, u) && other == r }
-		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, Deny: users}, nil)
+		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, NoWorkspace: r.Workspace == "", Deny: users}, nil)
 	case byAllowAndDeny:
 		var response accessResponse
 
 		d.covers = func(u string, other resource) bool { return u == user && other == r }
-		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, Allow: []string{user}, Deny: []string{user}}, &response)
+		both := accessRequest{resource: r, NoWorkspace: r.Workspace == "", Allow: []string{user}, Deny: []string{user}}
+		d.call = s.request(node, "POST", "/live/access", both, &response)
 
 		if !slices.Contains(response.Refused, user) {
 			s.locked(func() { s.violate("%s is in allow and in deny, but not in refused", user) })
@@ -182,6 +185,8 @@ func (r resource) query() string {
 	query := url.Values{"about": {r.About}}
 	if r.Workspace != "" {
 		query.Set("workspace", r.Workspace)
+	} else {
+		query.Set("noWorkspace", "true")
 	}
 
 	return query.Encode()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 )
 
 var (
@@ -24,6 +25,15 @@ func (u *user) mutesThingOf(d draft) bool {
 
 // selectsExactly is how recalls and edits select.
 func (f filter) selectsExactly(d draft) bool { return d.workspace == f.workspace && f.selectsLabels(d) }
+
+// exactQuery is the query of a recall, an edit or a mute.
+func (f filter) exactQuery() string {
+	if f.workspace != "" {
+		return f.query()
+	}
+
+	return strings.Replace(f.query(), "workspace=", "noWorkspace=true", 1)
+}
 
 // recall returns how many direct notifications or events it has removed, and how many copies.
 func (u *user) recall(f filter) (direct, copies int) {
@@ -121,7 +131,7 @@ func (w *walker) change(t thing, name string) {
 	switch n := w.r.IntN(3); {
 	case n == 0:
 		var got struct{ Recalled int }
-		w.call("DELETE", pathOf(name)+"/notifications?"+f.query(), nil, &got)
+		w.call("DELETE", pathOf(name)+"/notifications?"+f.exactQuery(), nil, &got)
 		direct, copies := w.user(name).recall(f)
 		w.same("recalled for "+name, got.Recalled, direct+copies)
 	case n == 1 && f.ref != "":
@@ -142,7 +152,7 @@ func (w *walker) selectedBroadcasts(f filter) []*broadcast {
 
 func (w *walker) recallForAll(f filter) {
 	var got struct{ Recalled int }
-	w.call("DELETE", "/notifications?"+f.query(), nil, &got)
+	w.call("DELETE", "/notifications?"+f.exactQuery(), nil, &got)
 
 	want := 0
 	for _, u := range w.users {
@@ -161,7 +171,7 @@ func (w *walker) recallForAll(f filter) {
 func (w *walker) editForAll(f filter) {
 	message := w.newMessage()
 	var got struct{ Updated int }
-	w.call("PATCH", "/notifications?"+f.query(), object{"message": messageOf(message)}, &got)
+	w.call("PATCH", "/notifications?"+f.exactQuery(), object{"message": messageOf(message)}, &got)
 
 	want := 0
 	for _, u := range w.users {
@@ -192,7 +202,7 @@ func (w *walker) changeMute() {
 	}
 
 	var got struct{ Muted bool }
-	w.call(method, pathOf(name)+"/inbox/mutes/"+url.PathEscape(t.about)+"?workspace="+t.workspace, nil, &got)
+	w.call(method, pathOf(name)+"/inbox/mutes/"+url.PathEscape(t.about)+"?"+filter{workspace: t.workspace}.exactQuery(), nil, &got)
 	w.same("muted", got.Muted, u.mutes[t])
 }
 

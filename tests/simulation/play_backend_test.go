@@ -231,7 +231,17 @@ func (p *player) pathOf(e *entry) string {
 }
 
 func (e *entry) thingQuery() string {
-	return query("about", e.About, "ref", refOf(e.Target), "kind", e.Kind, "workspace", e.Workspace)
+	return e.exactQuery("about", e.About, "ref", refOf(e.Target), "kind", e.Kind)
+}
+
+// exactQuery returns the query of a removal, with the entry's workspace. Releases up to 0.14.0 reject noWorkspace.
+func (e *entry) exactQuery(pairs ...string) string {
+	isOld := *releaseFlag != "" && (gatewaytest.Release{Version: *releaseFlag}).Before("0.15.0")
+	if e.Workspace == "" && !isOld {
+		return query(append(pairs, "noWorkspace", "true")...)
+	}
+
+	return query(append(pairs, "workspace", e.Workspace)...)
 }
 
 func (p *player) edit(e *entry) bool {

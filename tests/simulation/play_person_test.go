@@ -108,9 +108,9 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 
 		method := map[action]string{mute: "PUT", unmute: "DELETE"}[e.Do]
 
-		path := "/inbox/mutes/" + e.About + query("workspace", e.Workspace)
+		path := "/inbox/mutes/" + e.About + e.exactQuery()
 		if e.How == "query" {
-			path = "/inbox/mutes" + query("about", e.About, "workspace", e.Workspace)
+			path = "/inbox/mutes" + e.exactQuery("about", e.About)
 		}
 
 		p.forUser(e, method, path, "")

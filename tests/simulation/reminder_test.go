@@ -53,7 +53,7 @@ func (p *player) listReminders(e *entry) {
 }
 
 func (p *player) cancelReminder(e *entry) bool {
-	path := "/users/" + e.User + "/scheduled" + query("scheduleKey", e.ScheduleKey, "workspace", e.Workspace)
+	path := "/users/" + e.User + "/scheduled" + e.exactQuery("scheduleKey", e.ScheduleKey)
 
 	var result struct{ Cancelled int }
 	p.decode(p.backend("DELETE", path, ""), &result)
