@@ -57,7 +57,7 @@ func notificationRoutes(s *scene, user string) {
 	s.ok("listInbox", user, with{"unread": true}).at("*.message").is(list{2})
 	s.ok("resendNotification", user, id, list{"webpush"})
 	s.ok("resendAndLiftSuppression", user, id, list{"webpush"})
-	s.ok("recallNotification", user, id)
+	s.ok("recallNotification", user, id, with{"wholeGroup": true})
 	s.fails("not_found", "resendNotification", user, id, list{"webpush"})
 	s.fails("not_found", "getNotification", user, id)
 	next := s.ok("getTimeline", user, with{"limit": 1}).at("next").v
@@ -108,7 +108,7 @@ func broadcastRoutes(s *scene, user string) {
 		s.Errorf("the page before %s: %s", id, older)
 	}
 	s.ok("listBroadcasts").at("broadcasts").says(fmt.Sprint(id))
-	s.ok("recallBroadcast", id)
+	s.ok("recallBroadcast", id, with{"wholeGroup": true})
 	s.ok("getBroadcast", id).is(obj{"state": "recalled", "everyone": true})
 	s.ok("deleteTopic", "team")
 	s.ok("listMembers", "team").is(list{})
