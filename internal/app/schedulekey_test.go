@@ -40,7 +40,7 @@ func TestAReminderMovesAndIsCanceledByItsKey(t *testing.T) {
 	for _, query := range []string{"", "?scheduleKey=", "?workspace=w", "?scheduleKey=a&scheduleKey=b", "?scheduleKey=r+1&workspace=w&kind=k"} {
 		expectAnswer(t, g.Backend("DELETE", "/users/ana/scheduled"+query, ""), 400, "")
 	}
-	expectAnswer(t, g.Backend("DELETE", "/users/ana/scheduled?scheduleKey=r+1", ""), 200, `{"cancelled":0}`)
+	expectAnswer(t, g.Backend("DELETE", "/users/ana/scheduled?scheduleKey=r+1&noWorkspace=true", ""), 200, `{"cancelled":0}`)
 	expectAnswer(t, g.Backend("DELETE", "/users/ana/scheduled?scheduleKey=r+1&workspace=w", ""), 200, `{"cancelled":1}`)
 
 	remind(`"delay":"3d","message":"Wednesday"`)
