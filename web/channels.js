@@ -117,7 +117,7 @@ function unusedText(unused) {
 function note({ channels, unreported, atLeast, problem }) {
   if (!channels) return `The channels cannot be read: ${problem}`;
   return [
-    unreported ? `${unreported === 1 ? '1 node is' : `${unreported} nodes are`} not counted: no response, or an older version.` : '',
+    unreported ? `${unreported === 1 ? '1 node is' : `${unreported} nodes are`} not counted: no response.` : '',
     atLeast ? 'More messages wait than can be counted.' : '',
     problem ? `Waiting messages cannot be counted: ${problem}.` : '',
   ].join(' ').trim();

@@ -163,7 +163,7 @@ async function queue(f, consent) {
 
   try {
     const response = await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
-    return response.queued !== false; // a node of an older release always queues it
+    return response.queued;
   } catch (error) {
     if (/** @type {LoadError} */ (error).status !== 409 || consent.liftSuppression) throw error;
   }

@@ -201,11 +201,9 @@ function sum(pick, format = count) {
 function partialNote() {
   const all = running().length;
   const responding = reported((n) => n.figures.connections).length;
-  const counting = reported((n) => n.figures.published).length;
 
   if (responding < all) return `Partial figures: only ${responding} of ${all} running nodes can be counted.`;
   if (outdated) return 'Partial figures: without Redis, this node cannot find any other nodes.';
-  if (counting < all) return `Partial figures: only ${counting} of ${all} nodes count notifications, because the others run an older version.`;
   return '';
 }
 

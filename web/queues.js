@@ -39,7 +39,7 @@ export const isOld = (queue) => queue.oldestAgeMs > oldAgeMs;
  */
 const isInUse = (queue) => queue.waiting > 0 || Boolean(withoutFlows?.channels?.[queue.name]);
 
-/** @param {number} [count] a node of the last release does not send it */
+/** @param {number} [count] undefined while it is not known */
 function notDueText(count) {
   if (count === undefined) return '';
   if (count === 0) return 'No fallbacks or digests are due later.';

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"encoding/json"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -110,21 +109,7 @@ func (s *Server) showInbox(c *fiber.Ctx, r reader) error {
 		size += len(item.JSON) + len(`,"read":false,"archived":false,`)
 	}
 
-	body := appendInbox(make([]byte, 0, size), page.Items, page.State, page.Next)
-	if len(queryValues(c, "q")) > 0 {
-		body = appendSearch(body, q.Search)
-	}
-
-	return sendJSON(c, body)
-}
-
-// appendSearch adds the field q to a page. Clients of release 0.13.0 reject a search result without it.
-func appendSearch(page []byte, query string) []byte {
-	quoted, _ := json.Marshal(query) // a string: cannot fail
-	page = append(page[:len(page)-1], `,"q":`...)
-	page = append(page, quoted...)
-
-	return append(page, '}')
+	return sendJSON(c, appendInbox(make([]byte, 0, size), page.Items, page.State, page.Next))
 }
 
 // searchQuery reads the parameter q.

@@ -158,18 +158,6 @@ func TestIntegrationDashboardSaysWhichFiguresArePartial(t *testing.T) {
 		return p.holds(`Number(` + textOf("all-rejected") + `) > 0 && ` + textOf("all-published") + ` === "0"`)
 	})
 
-	// A node of release 0.13.0 reports neither figure.
-	p.run(`void (window.realFetch = fetch, window.fetch = async (url, options) => {
-		const response = await realFetch(url, options);
-		if (!url.pathname.endsWith("nodes.json")) return response;
-		const list = await response.json();
-		Object.assign(list.nodes[1].figures, {published: undefined, rejected: undefined});
-		return Response.json(list);
-	})`)
-	p.await("that an older node is left out", textOf("all-published")+` === "0+" && `+textOf("all-connections")+` === "3"`)
-	p.awaitShown("partial", "only 2 of 3 nodes count notifications")
-	p.run(`void (window.fetch = realFetch)`)
-
 	nodes[2].Kill()
 	p.await("the dead node", textOf("verdict")+`.includes("2 of 3 nodes are ready, 1 is down")`)
 	p.await("complete figures without it", textOf("all-connections")+` === "2" && `+textOf("partial")+` === ""`)

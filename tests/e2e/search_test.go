@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -37,18 +36,16 @@ func TestSearchRoutes(t *testing.T) {
 	} {
 		var page struct {
 			Items  []struct{ Message string }
-			Q      string
 			Unread int
 		}
 		g.Do("GET", "/inbox?"+query, "", auth).Decode(t, &page)
 
-		values, _ := url.ParseQuery(query)
-		if fmt.Sprint(page.Items) != want || page.Q != values.Get("q") || page.Unread != 2 {
+		if fmt.Sprint(page.Items) != want || page.Unread != 2 {
 			t.Errorf("%s: %+v, want %s", query, page, want)
 		}
 	}
 
-	responds(t, g.Backend("GET", "/users/alice/inbox?q=tea", ""), 200, `"q":"tea"`)
+	responds(t, g.Backend("GET", "/users/alice/inbox?q=tea", ""), 200, `"message":"Tea"`)
 	for query, detail := range map[string]string{strings.Repeat("%C3%A9", 129): "256 bytes", "%FF": "UTF-8", "a&q=b": "once"} {
 		responds(t, g.Do("GET", "/inbox?q="+query, "", auth), 400, detail)
 	}

@@ -49,10 +49,6 @@ func (b *Broadcasts) finishedKey() string { return b.jobKey("finished") }
 // Redis Cluster while there are such broadcasts, and at most as long as the last of them.
 func (b *Broadcasts) leavingKey() string { return b.jobKey("leaving") }
 
-// gatheredKey: string; while it exists, no broadcast leaves the common slot. The command "gather" of release
-// 0.13.0 sets it for a day, and then moves broadcasts back. A concurrent move out could delete both copies.
-func (b *Broadcasts) gatheredKey() string { return b.jobKey("gathered") }
-
 // absentKey never exists. Redis runs a script that names it only while all keys of the slot are on one
 // server, so the script may empty a key and write it again.
 func (b *Broadcasts) absentKey() string { return b.jobKey("absent") }

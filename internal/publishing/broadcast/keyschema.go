@@ -46,10 +46,6 @@ var (
 		Name: "broadcast:{jobs}:leaving", Type: keyschema.ZSet, Ends: keyschema.WithLog,
 		Doc: "on a Cluster, finished broadcasts by when they may move to their own slot (ms)",
 	})
-	_ = keyschema.Declare(keyschema.Family{
-		Name: "broadcast:{jobs}:gathered", Type: keyschema.String, Ends: keyschema.AfterTime,
-		Doc: "keeps finished broadcasts in this slot, for a day after an earlier release's command `gather`",
-	})
 	ownFamily = keyschema.Declare(keyschema.Family{
 		Name: "broadcast:{shard}:<id>", Type: keyschema.Hash, Ends: keyschema.WithLog,
 		Doc: "on a Cluster, a finished broadcast; the tag is the last four digits of its id",

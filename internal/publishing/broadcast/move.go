@@ -167,7 +167,7 @@ func (b *Broadcasts) moveOut(ctx context.Context, id string) (copied bool, _ err
 // endMove deletes a finished broadcast from the common slot, if the copy in the broadcast's own slot is up to date. rev
 // is that copy's revision, or "" if there is no copy. endMove returns false if the broadcast still has to be moved.
 func (b *Broadcasts) endMove(ctx context.Context, id, rev string) (left bool, _ error) {
-	verdict, _, err := b.eval(ctx, moveEndScript, append(b.common(id).keys(), b.leavingKey(), b.gatheredKey()), id, rev)
+	verdict, _, err := b.eval(ctx, moveEndScript, append(b.common(id).keys(), b.leavingKey()), id, rev)
 
 	return verdict == "left", err
 }

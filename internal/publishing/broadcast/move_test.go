@@ -102,13 +102,6 @@ func (m mover) recall() {
 
 func (m mover) erase() { m.must(m.Erase(m.t.Context(), "ana")) }
 
-// gather does what release 0.13.0's command does to a broadcast that is still in the common slot.
-func (m mover) gather() {
-	m.must(m.rdb.Set(m.t.Context(), m.gatheredKey(), 1, time.Hour).Err())
-	m.must(m.rdb.Del(m.t.Context(), m.own(m.id).record(), m.own(m.id).pages(), m.own(m.id).moving()).Err())
-	m.t.Cleanup(func() { m.rdb.Del(context.Background(), m.gatheredKey()) })
-}
-
 // expect checks the state, and that no place has other users.
 func (m mover) expect(state string, users ...string) {
 	m.t.Helper()
@@ -151,15 +144,6 @@ func TestANodeThatStallsDuringAMoveUndoesNothing(t *testing.T) {
 			m.before(step, m.erase)
 			m.leave()
 			m.expect(Done, "bo")
-		},
-		"out, gather": func(m mover, step *redisx.Script) {
-			m.before(step, m.gather)
-			m.leave()
-			m.expect(Done, "ana", "bo")
-
-			if m.rdb.Exists(m.t.Context(), m.common(m.id).record(), m.common(m.id).pages()).Val() != 2 {
-				m.t.Error("it has left the common slot")
-			}
 		},
 		"back for an edit, recall": func(m mover, step *redisx.Script) {
 			m.leave()

@@ -73,16 +73,6 @@ const spreadWarning = "finished broadcasts stay on one shard; trying again"
 // continues scanning the common slot for broadcasts that are not in leavingKey, and moves those too.
 func (s *spreader) spread(ctx context.Context) error {
 	for {
-		held, err := s.b.movesHeld(ctx)
-		if err != nil {
-			return err
-		}
-		if held {
-			// Restart the scan, because the broadcasts that have been moved back are not in leavingKey.
-			s.scan = jobScan{}
-			return nil
-		}
-
 		more, err := s.moveDue(ctx)
 		if err != nil {
 			return err
@@ -96,19 +86,6 @@ func (s *spreader) spread(ctx context.Context) error {
 			return err
 		}
 	}
-}
-
-// movesHeld reports whether gatheredKey exists.
-func (b *Broadcasts) movesHeld(ctx context.Context) (bool, error) {
-	ctx, cancel := b.budget(ctx)
-	defer cancel()
-
-	found, err := b.rdb.Exists(ctx, b.gatheredKey()).Result()
-	if err != nil {
-		return false, redisx.Unavailable("spread broadcasts", err)
-	}
-
-	return found > 0, nil
 }
 
 // continueScan scans the common slot until it has found some broadcasts, and schedules their moves. It returns false at

@@ -1,6 +1,7 @@
 package broadcast_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,17 +50,27 @@ func (s sharded) sendElsewhere(body string) (ids []string) {
 	return ids
 }
 
-// startGathered is startSharded after release 0.13.0's `gateway gather`. No broadcast moves until endHold is called.
-func startGathered(t *testing.T) (_ sharded, endHold func()) {
-	const hold = "broadcast:{jobs}:gathered"
+// moveBack waits until broadcasts have spread, and returns them to the common slot, as a single server has stored them.
+// They are not planned to move, so they stay there until another node starts and scans.
+func (s sharded) moveBack(ids ...string) {
+	s.t.Helper()
+	ctx := s.t.Context()
 
-	c := redistest.StartCluster(t, 3, false)
-	rdb := c.Client()
-	if err := rdb.Set(t.Context(), hold, 1, 0).Err(); err != nil {
-		t.Fatal(err)
+	s.awaitSpread(ids...)
+
+	for _, id := range ids {
+		for _, suffix := range []string{"", ":pages"} {
+			dump, err := s.rdb.Dump(ctx, ownKey(id)+suffix).Result()
+			if errors.Is(err, redis.Nil) {
+				continue // a topic without members leaves no pages
+			}
+
+			err = errors.Join(err, s.rdb.Restore(ctx, commonKey(id)+suffix, time.Hour, dump).Err(), s.rdb.Del(ctx, ownKey(id)+suffix).Err())
+			if err != nil {
+				s.t.Fatal(err)
+			}
+		}
 	}
-
-	return sharded{start(t, "REDIS_URL="+c.URL()), c, rdb}, func() { rdb.Del(t.Context(), hold) }
 }
 
 func TestFinishedBroadcastsSpreadOverTheShards_Race(t *testing.T) {
@@ -156,51 +167,31 @@ func TestErasureAndLeavingReachASpreadBroadcast(t *testing.T) {
 	s.has("cy", `1`)
 }
 
-func TestBroadcastsWaitForTheEndOfAGatheringAndAreThenFound(t *testing.T) {
+func TestAStartingNodeSpreadsTheBroadcastsOfASingleServer(t *testing.T) {
 	t.Parallel()
-	s, endHold := startGathered(t)
+	s := startSharded(t)
 	s.members("add", "t", "ana")
 	id := s.send(`{"topics":["t"],"message":1}`)
-	s.reach(id, broadcast.Done)
+	s.moveBack(id)
 
-	jobs := s.cluster.Owner("broadcast:{jobs}:gathered").Client()
-	checks := func() string { return commandStat(t, jobs, "exists") }
-	for range 2 { // the first round may have begun before the job's end
-		before := checks()
-		s.ok("PATCH", "/broadcasts/"+id, `{"message":1}`)
-		await.True(t, "another round", func() bool { return checks() != before })
-	}
-	if !s.isCommon(id) || s.rdb.Exists(t.Context(), ownKey(id)).Val() != 0 {
-		t.Fatal("the broadcast has moved during the hold")
-	}
-
-	s.rdb.Del(t.Context(), "broadcast:{jobs}:leaving") // as if release 0.8.0 had finished it
-	endHold()
-	s.send(`{"topics":["t"],"message":2}`)
+	start(t, "REDIS_URL="+s.cluster.URL())
 	s.awaitSpread(id)
 
 	s.ok("DELETE", "/broadcasts/"+id, "")
-	s.has("ana", `2`)
-}
-
-func commandStat(t *testing.T, rdb *redis.Client, command string) string {
-	_, rest, _ := strings.Cut(rdb.Info(t.Context(), "commandstats").Val(), "cmdstat_"+command+":")
-	calls, _, _ := strings.Cut(rest, ",")
-
-	return calls
+	s.reach(id, broadcast.Recalled)
+	s.has("ana")
 }
 
 func TestAFullCommonShardStillSpreadsAndRecalls(t *testing.T) {
 	t.Parallel()
-	s, endHold := startGathered(t)
+	s := startSharded(t)
 	s.members("add", "t", "ana")
 	ids := s.sendElsewhere(`{"topics":["t"],"message":1}`)
 	id := ids[len(ids)-1]
-	s.reach(id, broadcast.Done)
+	s.moveBack(ids...)
 
-	s.rdb.Del(t.Context(), "broadcast:{jobs}:leaving")
 	s.cluster.Owner(dueKey).Client().ConfigSet(t.Context(), "maxmemory", "1")
-	endHold()
+	start(t, "REDIS_URL="+s.cluster.URL())
 	s.awaitSpread(id)
 
 	s.ok("DELETE", "/broadcasts/"+id, "")
@@ -212,7 +203,7 @@ func TestAFullCommonShardStillSpreadsAndRecalls(t *testing.T) {
 
 func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 	t.Parallel()
-	s, endHold := startGathered(t)
+	s := startSharded(t)
 
 	byShard := map[*redistest.Server][]string{}
 	for len(byShard) < 3 {
@@ -224,6 +215,15 @@ func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 	}
 	waiting := s.send(`{"topics":["t"],"delay":"1h","message":2}`)
 
+	var due []redis.Z
+	for _, ids := range byShard {
+		s.moveBack(ids...)
+
+		for _, id := range ids {
+			due = append(due, redis.Z{Member: id})
+		}
+	}
+
 	needed := []*redistest.Server{s.cluster.Owner(dueKey), s.cluster.Owner("herald:nodes"), s.cluster.Owner("herald:about")}
 	i := slices.IndexFunc(s.cluster.Primaries, func(p *redistest.Server) bool { return !slices.Contains(needed, p) })
 	if i < 0 {
@@ -232,7 +232,7 @@ func TestAShardThatIsDownKeepsItsBroadcastsAndHidesNoJob(t *testing.T) {
 
 	down := s.cluster.Primaries[i]
 	down.Kill()
-	endHold()
+	s.rdb.ZAdd(t.Context(), "broadcast:{jobs}:leaving", due...)
 
 	for owner, ids := range byShard {
 		if owner != down {

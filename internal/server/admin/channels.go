@@ -36,7 +36,7 @@ type queueState struct {
 type channelList struct {
 	Channels   []channelState `json:"channels"`
 	Nodes      int            `json:"nodes"`             // that are counted
-	Unreported int            `json:"unreported"`        // nodes that did not respond, or whose version has no reports
+	Unreported int            `json:"unreported"`        // nodes that did not respond
 	AtLeast    bool           `json:"atLeast,omitempty"` // more messages wait than were counted
 	Problem    string         `json:"problem,omitempty"` // why waiting is null, or a queue is missing
 
@@ -67,7 +67,7 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 	}
 	for _, answer := range a.Members.Ask(r.Context(), figuresQuestion, nil) {
 		var f figures
-		if answer.Err != nil || json.Unmarshal(answer.Body, &f) != nil || f.Channels == nil {
+		if answer.Err != nil || json.Unmarshal(answer.Body, &f) != nil {
 			list.Unreported++
 		} else {
 			list.addNode(f.Channels)

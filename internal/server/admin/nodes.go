@@ -22,8 +22,8 @@ type Warning struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
 
-	// MessageOnly says that Text has none of the line's fields, which may name a user. Nodes of release 0.13.0 send
-	// the fields too.
+	// MessageOnly says that Text has none of the line's fields, which may name a user. It is always true. The
+	// dashboard of release 0.14.0 leaves out a warning without it.
 	MessageOnly bool `json:"messageOnly"`
 }
 
@@ -43,9 +43,9 @@ type figures struct {
 	Processors  int     `json:"processors"` // that the node can use
 	Routing     string  `json:"routing"`    // pattern or user
 
-	// Notifications, once for each recipient. Both are nil for a node of release 0.13.0, which counts requests.
-	Published *uint64 `json:"published,omitempty"`
-	Rejected  *uint64 `json:"rejected,omitempty"`
+	// Notifications, once for each recipient.
+	Published uint64 `json:"published"`
+	Rejected  uint64 `json:"rejected"`
 
 	Channels map[string]delivery.Report `json:"channels"` // those of the node, by name
 	Ceilings []capacity.ReachedLimit    `json:"ceilings,omitempty"`
@@ -63,7 +63,7 @@ func (a *Admin) figures() figures {
 		At: time.Now(), StartedAt: counters.Started, Status: "ok", Delivered: a.Hub.Stats().Delivered,
 		MemoryBytes: goMemory(), CPUSeconds: processors.Used().Seconds(), Processors: processors.Most(),
 		Routing: string(a.Broker.Bus().SubscriptionStats().Routing), Warning: a.Warning(), Channels: a.reports(),
-		Live: a.featureStats()["live"], Published: new(a.Broker.Published()), Rejected: new(counters.Rejected),
+		Live: a.featureStats()["live"], Published: a.Broker.Published(), Rejected: counters.Rejected,
 	}
 	f.Connections, f.Users = a.Hub.Count()
 	for _, m := range a.Modules {
@@ -141,12 +141,6 @@ func newNodeState(a membership.Answer, hears bool) nodeState {
 	err := a.Err
 	if err == nil {
 		err = json.Unmarshal(a.Body, &f)
-	}
-	if f.Warning != nil && !f.Warning.MessageOnly {
-		f.Warning = nil
-	}
-	if f.Rejected == nil {
-		f.Published = nil
 	}
 
 	switch {

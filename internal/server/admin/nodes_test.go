@@ -50,24 +50,3 @@ func TestLostNodesAreShownOncePerPlace(t *testing.T) {
 		t.Errorf("%+v", list)
 	}
 }
-
-func TestAWarningWithLogFieldsFromAnOlderNodeIsLeftOut(t *testing.T) {
-	const figuresOfRelease13 = `{"status":"ok","warning":{"at":"2026-01-31T09:30:00Z","text":"a message was not sent, user: ana"}}`
-
-	node := newNodeState(membership.Answer{Body: []byte(figuresOfRelease13)}, true)
-	if node.State != "ready" || node.Figures.Warning != nil {
-		t.Errorf("the node is %s, with the warning %+v", node.State, node.Figures.Warning)
-	}
-}
-
-func TestTheRequestsOfAnOlderNodeAreNotShownAsNotifications(t *testing.T) {
-	older := newNodeState(membership.Answer{Body: []byte(`{"status":"ok","published":7}`)}, true).Figures
-	if older.Published != nil {
-		t.Errorf("a node of release 0.13.0 has published %d", *older.Published)
-	}
-
-	current := newNodeState(membership.Answer{Body: []byte(`{"status":"ok","published":7,"rejected":0}`)}, true).Figures
-	if current.Published == nil || *current.Published != 7 {
-		t.Errorf("a current node has the figures %+v", current)
-	}
-}
