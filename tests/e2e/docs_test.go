@@ -25,17 +25,19 @@ import (
 
 // A block is one ```sh … ``` of a page. A comment in the line above it changes how it
 // is run: <!-- not run: reason -->, or <!-- keeps running --> for a gateway, or a server of
-// pages, that the page's further blocks talk to. A ```text block right below it is what it prints.
+// pages, that the page's further blocks talk to. With <!-- keeps running, after a restart -->, it
+// replaces the earlier ones. A ```text block right below it is what it prints.
 type block struct {
 	line       int
 	text       string
 	prints     string // "": not said, and the command must succeed
 	notRun     string
 	background bool
+	restart    bool
 }
 
 var (
-	shellBlock = regexp.MustCompile("(?ms)^(?:<!-- (not run: [^\n]+|keeps running) -->\n)?```sh\n(.*?)^```$(?:\n\n?```text\n(.*?)^```$)?")
+	shellBlock = regexp.MustCompile("(?ms)^(?:<!-- (not run: [^\n]+|keeps running(?:, after a restart)?) -->\n)?```sh\n(.*?)^```$(?:\n\n?```text\n(.*?)^```$)?")
 )
 
 func blocks(page string) (list []block) {
@@ -44,7 +46,9 @@ func blocks(page string) (list []block) {
 		if m[2] >= 0 {
 			note := page[m[2]:m[3]]
 			b.notRun, _ = strings.CutPrefix(note, "not run: ")
-			if b.background = note == "keeps running"; b.background {
+			b.restart = note == "keeps running, after a restart"
+			b.background = b.restart || note == "keeps running"
+			if b.background {
 				b.notRun = ""
 			}
 		}
@@ -66,7 +70,7 @@ func TestBlocks(t *testing.T) {
 }
 
 // A page that has this link tells its reader to start the gateway of the quickstart.
-const quickstartGateway = "(getting-started.md#1-start-herald)"
+const quickstartGateway = "(getting-started.md#3-add-settings)"
 
 // TestCommandsOfTheDocuments runs each page's shell blocks from top to bottom, as a
 // reader would. Only addresses differ: each page has a loopback address and a Redis.
@@ -80,6 +84,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	startGateway := slices.DeleteFunc(blocks(string(quickstart)), func(b block) bool { return !b.restart })
 	found, taken := 0, map[string]bool{}
 	for _, name := range append(pages, "../../README.md") {
 		text, err := os.ReadFile(name)
@@ -98,7 +103,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 			continue
 		}
 		if bytes.Contains(text, []byte(quickstartGateway)) {
-			list = slices.Concat(blocks(string(quickstart))[:1], list)
+			list = slices.Concat(startGateway, list)
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
@@ -176,6 +181,7 @@ type reader struct {
 	addresses *strings.Replacer
 	env       []string
 	mail      *mailtest.Server // if the page names one
+	stops     []func()         // each ends a block that keeps running
 }
 
 const (
@@ -216,6 +222,11 @@ func runPage(t *testing.T, list []block) *reader {
 		if b.notRun != "" {
 			continue
 		}
+		if b.restart {
+			for _, stop := range r.stops {
+				stop()
+			}
+		}
 		if b.background {
 			r.start(b)
 		} else {
@@ -229,9 +240,9 @@ func runPage(t *testing.T, list []block) *reader {
 var pagesInABrowser = map[string]func(*reader, *browser){
 	"getting-started.md": func(r *reader, b *browser) {
 		p := b.openAt(r.addresses.Replace("http://127.0.0.1:3800/"))
-		p.awaitText("badge", "3")
+		p.awaitText("badge", "2")
 		p.run(part("bell") + `[0].click()`)
-		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*Welcome to the shop.*is paid/) !== null`)
+		p.await("the notifications", part("content")+`.map((e) => e.textContent).join().match(/has shipped.*Welcome to the shop/) !== null`)
 		awaitEmail(b.t, r.mail, "alice@example.com", "Order 17 has shipped", "Order 17 has shipped")
 	},
 	"tutorial.md": followTheTutorial,
@@ -333,7 +344,9 @@ func (r *reader) startServer(b block, url string, status int) {
 	}
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = cmd.Wait() }()
-	r.t.Cleanup(func() { stop(); <-ended })
+	end := func() { stop(); <-ended }
+	r.t.Cleanup(end)
+	r.stops = append(r.stops, end)
 	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
 		if resp, err := http.Get(url); err == nil {
 			_ = resp.Body.Close()

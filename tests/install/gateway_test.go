@@ -61,7 +61,7 @@ func testGateway(t *testing.T, r repository) {
 		if !strings.HasSuffix(version, "-"+commit[:12]+"\n") {
 			t.Errorf("the version is %q at commit %s", version, commit)
 		}
-		r.followReadme(t, dir, start, gatewaytest.CodeBlocks(read(t, top+"/README.md"), "sh")[2:3])
+		r.followReadme(t, dir, start, gatewaytest.CodeBlocks(read(t, top+"/README.md"), "sh")[1:2])
 	})
 }
 
