@@ -21,7 +21,29 @@ var breaks = []deliberateBreak{
 	{release: "0.11.0", excuses: ` > longestPause was 518400, is 7776000$`},
 	{release: "0.13.0", excuses: `scheduled\[\d+\] > type is missing`},
 	{release: "0.13.0", excuses: ` > delete( the workspace)? > body > warnings\[0\] was "only the name and look are removed`},
+
+	{release: "0.14.0", step: "Remove unknown parameters from your backend's writes", excuses: unknownParameters},
+	{release: "0.14.0", step: "Name the workspace in removals"},
+	{release: "0.14.0", step: "Read inboxes with the scope `publish` or `support`", excuses: `^changing > inbox by the scope presence was 200, is 403$`},
+	{release: "0.14.0", step: "Issue a new token after an erasure"},
+	{release: "0.14.0", step: "Give each backend a `sub` of its own"},
+	{release: "0.14.0", step: "Update the browser client, and call `reconnect()` after a login"},
+	{release: "0.14.0", step: "Stop reading `q` from search results", excuses: searchQueryField},
+	{release: "0.14.0", step: "Reconnect when your app rejects a cookie"},
+	{release: "0.14.0", step: `Replace your "who am I" route`},
 }
+
+// searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.
+const searchQueryField = ` > body > q is missing|/inbox 200 application/json \.q (may be string )?is missing$|` +
+	`(?s:\.Page>;\n.*'\{ changed: "q"; \}')`
+
+// backendPaths matches the paths of the backends' routes, but not those of users, mail providers or unsubscribe links.
+const backendPaths = `/((broadcasts|contacts|live|notifications|notify|presence|scheduled|sending|topics|users|workspaces)(/\S+)?|` +
+	`sessions(/\{handle\})?|email/events)`
+
+// unknownParameters matches the extras in the query of a backend's write, and in the body of one that takes none.
+const unknownParameters = `^extras > (POST|PUT|PATCH) ` + backendPaths + ` > (client_id|from|locale|tenant|workspace_id) is missing$|` +
+	`^extras > DELETE ` + backendPaths + ` > (actor|reason|requestId) is missing$`
 
 // deliberateBreak is a change that users must prepare for.
 type deliberateBreak struct {

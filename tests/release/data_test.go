@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -70,19 +69,11 @@ func (s *stage) backUpAndRestore(t *testing.T, writer, reader string) {
 	s.restore(t, reader, file)
 }
 
-// restore restores a backup without pausing sending, as the releases up to 0.13.0 did.
+// restore restores a backup without pausing sending.
 func (s *stage) restore(t *testing.T, program, file string) {
 	t.Helper()
 
-	help := exec.CommandContext(t.Context(), program, "restore", "--help")
-	help.Env = s.settings
-
-	args := []string{"restore", file}
-	if strings.Contains(string(output(t, help)), "--resume") {
-		args = append(args, "--resume")
-	}
-
-	s.command(t, program, args...)
+	s.command(t, program, "restore", file, "--resume")
 }
 
 // command runs a command that must succeed.

@@ -103,11 +103,7 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 
 	switch source {
 	case "Redis":
-		server, clock := redistest.StartWithClock(t)
-		server.Kill()
-		clock.Set(ahead) // before the data is loaded, or it would expire
-		writeFile(t, filepath.Join(server.Dir(), snapshotName), readFile(t, dir, snapshotName))
-		server.Restart()
+		server := startRedisWith(t, readFile(t, dir, snapshotName), ahead)
 		s.redis = server.Client()
 		s.settings = append(settings(r, server.URL(), s.backend), clockSetting(ahead))
 	case "export":
@@ -133,6 +129,10 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 			continue
 		}
 
+		if source == "backup" && slices.Contains(removedByARestore, sample.name) {
+			continue
+		}
+
 		p := &player{stage: s, t: t, user: sample.name, steps: map[string]any{}, names: maps.Clone(names)}
 		sample.read(p, n.Kept[sample.name])
 		players = append(players, p)
@@ -147,6 +147,18 @@ func readSamples(t *testing.T, r gatewaytest.Release, program string, files fs.F
 	s.g.Stop()
 
 	return n, players
+}
+
+// startRedisWith starts a Redis on a snapshot, with a clock that is ahead of the machine's.
+func startRedisWith(t *testing.T, snapshot string, ahead time.Duration) *redistest.Server {
+	server, clock := redistest.StartWithClock(t)
+	server.Kill()
+
+	clock.Set(ahead) // before the data is loaded, or it would expire
+	writeFile(t, filepath.Join(server.Dir(), snapshotName), snapshot)
+	server.Restart()
+
+	return server
 }
 
 // moveClock sets the clocks of the gateway and of its data directory's Redis.

@@ -19,9 +19,9 @@ import (
 var keyRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| ((?:stream|hash|zset|string|set|list)[a-z, ]*) \\|(.*)")
 
 // transient matches the documented keys that a stopped gateway leaves nothing of value in: proofs of
-// life, presence, leases, locks, caches, pauses, the rest of a failed deletion, and what exists only inside a script.
+// life, presence, leases, locks, caches, pauses, refusals, the rest of a failed deletion, and what exists only inside a script.
 var transient = regexp.MustCompile(`canary|presence|reported|reporting|^herald:|lease|^lock:|^fence:|^cron:|^cache:|\}:owner$|:paused:|:leaving$|:lock$|` +
-	`:resendclaims$|:moving$|:gathered$|^last-erasure$|:log:copy$|:scratch$`)
+	`:resendclaims$|:moving$|:gathered$|:viewers$|:refused:|^last-erasure$|:log:copy$|:scratch$`)
 
 // retryList matches the lists of queues whose timers are in a sorted set. Only a retry passes through them.
 var retryList = regexp.MustCompile(`^(mobile1:\w+|push:sessions|digests1|postponed2?|retention):\{shard\}:<delay>$`)

@@ -12,6 +12,7 @@ import (
 // logoutScenes are stored scenes about logging a user out everywhere.
 var logoutScenes = []scene{
 	logoutSample.scene(),
+	recentLogoutSample.scene(),
 	{"logged-out-tickets", playTicketsAfterALogout},
 }
 
@@ -41,6 +42,19 @@ var logoutSample = sample{"logged-out", "0.13.0", func(p *player, kept map[strin
 
 	p.call("erase", "DELETE /users/$user", "", key)
 	p.rejected("earlier token after an erasure", "GET /inbox/counts", "", kept["earlier"])
+}}
+
+// recentLogoutSample is like logoutSample, but the user is also on the list of recent logouts.
+var recentLogoutSample = sample{"just-logged-out", "0.14.0", func(p *player, kept map[string]string) {
+	kept["earlier"] = p.issueToken()
+	p.call("log out", "POST /users/$user/logout", "", key)
+	kept["later"] = p.issueToken()
+}, func(p *player, kept map[string]string) {
+	p.call("later token", "GET /inbox/counts", "", kept["later"])
+	p.rejected("earlier token", "GET /inbox/counts", "", kept["earlier"])
+
+	_, status := p.tryDial("", kept["earlier"])
+	p.record("earlier token on a WebSocket", fmt.Sprint(status))
 }}
 
 // playTicketsAfterALogout uses the list of recent logouts, by which a new node rejects resume tickets. It is no sample,

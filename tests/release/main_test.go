@@ -98,17 +98,6 @@ func bothWays(t *testing.T, test func(t *testing.T, first, second string)) {
 	})
 }
 
-// oneRelease runs a test that is about one release, and fails once that is no longer the last.
-func oneRelease(t *testing.T, version string, test func(*testing.T, gatewaytest.Release)) {
-	lastRelease(t, func(t *testing.T, r gatewaytest.Release) {
-		if r.Version != version {
-			t.Fatalf("this test needs the program of %s: move its data to samples_test.go, or delete it", version)
-		}
-
-		test(t, r)
-	})
-}
-
 func readFile(t *testing.T, path ...string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(path...))

@@ -135,12 +135,18 @@ func (p *player) resume(step, since string) {
 // events records the response to GET /events, and its first server-sent events.
 func (p *player) events(step, query string, n int, lines ...string) {
 	p.t.Helper()
+	p.eventsWithBody(step, "GET", query, "", n, lines...)
+}
+
+func (p *player) eventsWithBody(step, method, query, body string, n int, lines ...string) {
+	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), patience)
 	defer cancel()
-	req, _ := http.NewRequestWithContext(ctx, "GET", p.g.URL+withParams("/events"+query, extraParams), nil) // the URL is valid
-	req.Header = header(lines)
 	var resp *http.Response
 	await.True(p.t, "another response than 503 to /events", func() bool {
+		req, _ := http.NewRequestWithContext(ctx, method, p.g.URL+withParams("/events"+query, extraParams), strings.NewReader(body)) // the URL is valid
+		req.Header = header(lines)
+
 		var err error
 		if resp, err = (&http.Transport{DisableKeepAlives: true}).RoundTrip(req); err != nil {
 			p.t.Fatal(err)
@@ -160,7 +166,7 @@ func (p *player) events(step, query string, n int, lines ...string) {
 			events, event = append(events, event), map[string]any{}
 		}
 	}
-	p.served = append(p.served, "GET /events")
+	p.served = append(p.served, method+" /events")
 	p.record(step, map[string]any{"headers": headers(resp.Header), "events": events})
 }
 

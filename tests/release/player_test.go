@@ -138,13 +138,17 @@ func play(t *testing.T, r gatewaytest.Release, topology redistest.Topology, run 
 func (run run) scenes() []scene {
 	scenes := slices.Concat(historyScenes, repairScenes, audienceScenes, outcomeScenes, deliveryScenes, thingScenes, readerScenes,
 		supportScenes, floodScenes, emailScenes(), stepScenes(), bookingScenes(), logoutScenes, fairnessScenes, orderScenes,
-		storedScenes)
+		liveScenes, countingScenes, storedScenes)
 	if run.all {
 		scenes = slices.Concat(wireScenes, operatingScenes, programScenes, scenes)
 	}
 
 	if run.storage != sharedRedis {
 		scenes = slices.DeleteFunc(scenes, func(s scene) bool { return slices.Contains(scenesWithMoreNodes, s.name) })
+	}
+
+	if run.storage == backupFile {
+		scenes = slices.DeleteFunc(scenes, func(s scene) bool { return slices.Contains(removedByARestore, s.name) })
 	}
 
 	return scenes
@@ -174,6 +178,7 @@ const (
 	sendingKey  = "0123456789abcdef-sending"
 	loopKey     = "0123456789abcdef-loop"
 	noExitDelay = "GORACE=atexit_sleep_ms=0"
+	bulkKey     = "0123456789abcdef-bulk"
 	otherSite   = "https://app.example.com"
 	publicURL   = "https://herald.example.com"
 	fromSite    = "Origin: " + otherSite
@@ -192,6 +197,9 @@ func settings(r gatewaytest.Release, redisURL string, b *backend) []string {
 
 	if !r.Before("0.10.0") {
 		keys += ",loop:" + loopKey
+	}
+	if !r.Before("0.14.0") {
+		keys += ",bulk:" + bulkKey
 	}
 
 	list := []string{
@@ -399,7 +407,7 @@ func headers(h http.Header) map[string]any {
 }
 
 // varyingField matches fields whose value depends on chance or timing, or is prose.
-var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|plainDetail|linkKey|window|messageId)$`)
+var varyingField = regexp.MustCompile(`^(ts|at|timestamp|.*At|changed|expiresIn|retryIn|completeSince|connectionId|ticket|subscription|retryAfter(Ms)?|nodes|online|detail|plainDetail|linkKey|window|messageId)$`)
 
 // generalize removes from a value what differs between two plays with the same gateway.
 func (p *player) generalize(field string, value any) any {

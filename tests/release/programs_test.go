@@ -250,6 +250,12 @@ func (p *player) useSDK(driver *exec.Cmd) func() {
 	call("deleteWorkspace", `"$user-north"`)
 	call("updatePreferences", user+`,{"timezone":"Asia/Tokyo","emailSchedule":{"a":"90m"}}`)
 
+	p.name(call("updateLive", `{"about":"$user:18","message":15,"version":1}`)["seq"], "seq")
+	call("changeLiveAccess", `{"about":"$user:18","allow":["$user"]}`)
+	call("getLive", `"$user:18"`)
+	call("revokeLiveAccess", user)
+	call("deleteLive", `"$user:18"`)
+
 	result("createSession", user+`,{}`)
 	call("logoutUser", user)
 

@@ -67,6 +67,10 @@ var readerScenes = []scene{
 			undo[choice] = p.submit(choice, link, choice)
 		}
 
+		// The next gateway must know that this token was used.
+		used := p.submit("only=workspace", link, "only=workspace")
+		p.submit("undo at once", link, "undo="+used)
+
 		state := func(when string) {
 			for _, part := range []string{"inbox/mutes", "preferences", "preferences/workspaces/globex"} {
 				p.call(part+" "+when, "GET /users/$user/"+part, "", key)
@@ -81,6 +85,7 @@ var readerScenes = []scene{
 				p.submit("undo "+choice, link, "undo="+undo[choice])
 			}
 			state("after the undo")
+			p.submit("undo again", link, "undo="+used)
 			p.submit("undo with an unknown token", link, "undo=UNKNOWN")
 
 			var offered []string

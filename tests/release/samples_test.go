@@ -250,6 +250,12 @@ var samples = []sample{
 	fileReserveSample,
 	orderedInvitationsSample,
 	orderedTextsSample,
+	countersSample,
+	authorshipSample,
+	unfinishedRequestSample,
+	collapsedWaitSample,
+	liveSample,
+	recentLogoutSample,
 	{"outbox", "0.2.0", func(p *player, _ map[string]string) {
 		id := p.publish("rejected", `"fallback":{"after":"1s","via":["webhook"]}`)
 		p.awaitText("/users/$user/notifications/"+id, `"status":500`)

@@ -116,7 +116,7 @@ var wireScenes = []scene{
 		p.name(p.call("wait", "POST /notify?wait=ack&timeout=50ms", `{"userId":"$user","message":1}`, key)["id"], "awaited id")
 		p.awaitText("/users/$user/presence", `"connections":1`)
 		p.call("presence", "POST /presence", `{"userIds":["$user","nobody"]}`, "Authorization: Bearer "+presenceKey)
-		p.call("inbox by the scope presence", "GET /users/$user/inbox", "", "Authorization: Bearer "+presenceKey)
+		p.record("inbox by the scope presence", p.send("GET /users/$user/inbox", "", "Authorization: Bearer "+presenceKey).Status)
 		p.call("erase", "DELETE /users/$user", "", key)
 		c.expectEnd("erased")
 		return nil

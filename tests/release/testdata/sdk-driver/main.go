@@ -69,7 +69,11 @@ func (c call) run() (any, error) {
 		}
 		args = append(args, arg.Elem())
 	}
-	results := method.Call(args)
+	invoke := method.Call
+	if method.Type().IsVariadic() {
+		invoke = method.CallSlice
+	}
+	results := invoke(args)
 	if results[0].Kind() != reflect.Func {
 		err, _ = results[len(results)-1].Interface().(error)
 		return results[0].Interface(), err
