@@ -29,22 +29,22 @@ const loginPage = `<!doctype html><html lang="en"><link rel="icon" href="data:,"
   import("%[1]s/inbox.js");
 </script>`
 
-// onEachLoginSite runs a test for each transport, with a site whose page is loginPage. The site's /blank has no client.
-func onEachLoginSite(t *testing.T, settings func(*testing.T) []string, test func(b *browser, url string)) {
-	for _, transport := range []string{"ws", "events", "poll"} {
-		t.Run(transport, func(t *testing.T) {
-			t.Parallel()
-			mux := http.NewServeMux()
-			pages := httptest.NewServer(mux)
-			t.Cleanup(pages.Close)
+// showsAnasInbox is a JavaScript expression for a loginPage.
+const showsAnasInbox = `window.herald?.state === "open" && !!` + theInbox + `.shadowRoot && ` + inboxTexts + ` === "for Ana"`
 
-			g, _ := node(t, append(settings(t), "HERALD_ALLOWED_ORIGINS="+pages.URL)...)
-			mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintf(w, loginPage, g.URL, transport) })
-			mux.HandleFunc("/blank", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html>") })
+var loginTransports = []string{"ws", "events", "poll"}
 
-			test(startBrowser(t, g), pages.URL)
-		})
-	}
+// startLoginSite returns a browser, and the address of a site that serves loginPage. Its page /blank has no client.
+func startLoginSite(t *testing.T, transport string, settings ...string) (*browser, string) {
+	mux := http.NewServeMux()
+	pages := httptest.NewServer(mux)
+	t.Cleanup(pages.Close)
+
+	g, _ := node(t, append(settings, "HERALD_ALLOWED_ORIGINS="+pages.URL)...)
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintf(w, loginPage, g.URL, transport) })
+	mux.HandleFunc("/blank", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html>") })
+
+	return startBrowser(t, g), pages.URL
 }
 
 func TestIntegrationPageActsOnlyForItsUser(t *testing.T) {
@@ -60,10 +60,13 @@ func TestIntegrationPageActsOnlyForItsUser(t *testing.T) {
 	}
 
 	for name, logIn := range logins {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			onEachLoginSite(t, func(*testing.T) []string { return nil }, func(b *browser, url string) { testAnotherLogin(b, url, logIn) })
-		})
+		for _, transport := range loginTransports {
+			t.Run(name+"/"+transport, func(t *testing.T) {
+				t.Parallel()
+				b, url := startLoginSite(t, transport)
+				testAnotherLogin(b, url, logIn)
+			})
+		}
 	}
 }
 
@@ -76,7 +79,7 @@ func testAnotherLogin(b *browser, url string, logIn func(g *gatewaytest.Gateway,
 	b.openAt(url + "/blank").run(logIn(g, ana))
 	tabs := []*tab{b.openAt(url), b.openAt(url)}
 	for _, p := range tabs {
-		p.await("Ana's inbox", `window.herald?.state === "open" && !!`+theInbox+`.shadowRoot && `+inboxTexts+` === "for Ana"`)
+		p.await("Ana's inbox", showsAnasInbox)
 	}
 
 	tabs[1].run(logIn(g, "bob") + `;

@@ -25,8 +25,8 @@ type sharedComputer struct {
 }
 
 // newSharedComputer opens the page without a login.
-func newSharedComputer(t *testing.T) sharedComputer {
-	site, g, sender, _ := pushSite(t)
+func newSharedComputer(t *testing.T, settings ...string) sharedComputer {
+	site, g, sender, _ := pushSite(t, settings...)
 	c := sharedComputer{startPushBrowser(t, g).openAt("about:blank"), site, sender, pushtest.Start(t)}
 	c.openWithScript(site+"/inbox", fmt.Sprintf(subscribing, c.service.Subscribe().Subscription))
 	c.allowNotifications(site, devtools.PermissionSettingGranted)

@@ -51,7 +51,7 @@ onmessage = ({data}) => {
 
 // pushSite serves the page and the worker of docs/push.md, and a page with two inboxes. said is what
 // the worker tells.
-func pushSite(t *testing.T) (url string, g *gatewaytest.Gateway, sender *push.Sender, said chan string) {
+func pushSite(t *testing.T, settings ...string) (url string, g *gatewaytest.Gateway, sender *push.Sender, said chan string) {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/push.md")
 	if err != nil {
@@ -65,7 +65,7 @@ func pushSite(t *testing.T) (url string, g *gatewaytest.Gateway, sender *push.Se
 	mux := http.NewServeMux()
 	site := httptest.NewServer(mux)
 	t.Cleanup(site.Close)
-	g, r := node(t, "HERALD_ALLOWED_ORIGINS="+site.URL, "HERALD_PUSH_HOSTS=127.0.0.1")
+	g, r := node(t, append(settings, "HERALD_ALLOWED_ORIGINS="+site.URL, "HERALD_PUSH_HOSTS=127.0.0.1")...)
 	serve := func(path, contentType, body string) {
 		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", contentType)
