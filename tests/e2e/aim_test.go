@@ -181,7 +181,7 @@ func openPartlyLoadedRow(t *testing.T) (site, *tab) {
 
 	p := startBrowser(t, s.g).openFocused(s.url + "/inbox.html")
 	p.await("the badge", theInbox+`.herald?.unread === 28`)
-	p.run(holdRequests(`before=\d|preferences$`) + theInbox + `.stack = true; ` + theInbox + `.show()`)
+	p.run(holdRequests(`before=\d|preferences($|\?heraldUser)`) + theInbox + `.stack = true; ` + theInbox + `.show()`)
 	p.await("the first page", rowsAre("+1", "other"))
 
 	return s, p

@@ -282,7 +282,7 @@ func TestIntegrationPushIsRenewedWhenThePageReturns(t *testing.T) {
 		awaitSubscriptions(0)
 	}
 
-	a.await("the renewal at load", `performance.getEntriesByType("resource").some(({name}) => name.endsWith("/push/subscriptions"))`)
+	a.await("the renewal at load", `performance.getEntriesByType("resource").some(({name}) => new URL(name).pathname === "/push/subscriptions")`)
 	for _, event := range []string{pageReturns, `dispatchEvent(new Event("pageshow"))`, `dispatchEvent(new Event("online"))`} {
 		awaitState("on")
 		expire()

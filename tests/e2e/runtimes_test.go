@@ -114,7 +114,7 @@ open
 notification 6
 waiting: restart
 connecting
-wss://gateway.test/ws?since=6&quiet=1
+wss://gateway.test/ws?since=6&quiet=1&heraldUser=alice
 open
 notification 7
 closed: Closed by the page.
