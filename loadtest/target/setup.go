@@ -110,10 +110,11 @@ func (u Setup) group(ctx context.Context, b *Builder) (all []*Server, err error)
 // jwtSecret signs the publishers' token.
 const jwtSecret = "loadtest-0123456789abcdef0123456789abcdef"
 
-// publisherToken returns a JWT with all scopes, which is valid for a day.
+// publisherToken returns a JWT with all scopes, which is valid for a day. It has iat, so it is checked for a logout.
 func publisherToken() string {
 	encode := base64.RawURLEncoding.EncodeToString
-	claims := fmt.Appendf(nil, `{"sub":"loadtest","scope":"publish sessions presence","exp":%d}`, time.Now().Add(24*time.Hour).Unix())
+	now := time.Now()
+	claims := fmt.Appendf(nil, `{"sub":"loadtest","scope":"publish sessions presence","iat":%d,"exp":%d}`, now.Unix(), now.Add(24*time.Hour).Unix())
 	signed := encode([]byte(`{"alg":"HS256","kid":"loadtest","typ":"JWT"}`)) + "." + encode(claims)
 	mac := hmac.New(sha256.New, []byte(jwtSecret))
 	mac.Write([]byte(signed))
