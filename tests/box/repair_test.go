@@ -70,7 +70,7 @@ func (c *choosers) beforeTheBackup() {
 
 	c.call("PUT", "/users/optedIn/preferences", `{"channels":{"news":{"email":true}}}`)
 	c.call("PUT", "/users/paused/preferences", `{"pausedDays":["sun"]}`)
-	c.call("PUT", "/users/tenant/preferences?workspace=acme", `{"muted":["tips"]}`)
+	c.call("PUT", "/users/tenant/preferences/workspaces/acme", `{"muted":["tips"]}`)
 	c.call("PUT", "/users/muter/inbox/mutes/issue:1", "")
 	c.call("POST", "/topics/news/members", `{"add":["left","gone","same"]}`)
 	c.call("POST", "/users/out/devices", fmt.Sprintf(`{"app":"shop","token":%q}`, c.expo.Token("out")))
@@ -81,7 +81,7 @@ func (c *choosers) afterTheBackup() {
 	c.call("DELETE", "/users/unlinked/contact", "")
 	c.call("PUT", "/users/optedIn/preferences", `{}`)
 	c.call("PATCH", "/users/paused/preferences", `{"pausedDays":null}`)
-	c.call("PUT", "/users/tenant/preferences?workspace=acme", `{}`)
+	c.call("PUT", "/users/tenant/preferences/workspaces/acme", `{}`)
 	c.call("PUT", "/users/late/preferences", `{"muted":["sale"]}`)
 	c.call("DELETE", "/users/muter/inbox/mutes/issue:1", "")
 	c.call("POST", "/topics/news/members", `{"remove":["left"]}`)
@@ -101,7 +101,7 @@ func (c *choosers) afterTheBackup() {
 func (c *choosers) choices() map[string]string {
 	all := map[string]string{"news": c.call("GET", "/topics/news/members", "")}
 	for _, user := range chooserIDs {
-		for _, path := range []string{"preferences", "preferences?workspace=acme", "inbox/mutes", "contact", "devices", "sessions", "topics"} {
+		for _, path := range []string{"preferences", "preferences/workspaces/acme", "inbox/mutes", "contact", "devices", "sessions", "topics"} {
 			all[user+"/"+path] = c.g.Backend("GET", "/users/"+user+"/"+path, "").Body
 		}
 	}

@@ -13,6 +13,7 @@ import (
 func TestIntegrationLogoutsCrossBetweenThisReleaseAndTheLast(t *testing.T) {
 	released := gatewaytest.LastRelease(t).Build(t, "cmd/gateway")
 	redis := redistest.StartAlone(t, "--rdbcompression", "no")
+	settings := gatewaytest.Settings(redis.URL())
 	rdb := redis.Client()
 
 	now := time.Now().Unix()
@@ -26,11 +27,11 @@ func TestIntegrationLogoutsCrossBetweenThisReleaseAndTheLast(t *testing.T) {
 		await.True(t, path, func() bool { return g.Backend(method, path, "").Status == 200 })
 	}
 
-	old := gatewaytest.Launch(t, released, "REDIS_URL="+redis.URL())
+	old := gatewaytest.Launch(t, released, settings...)
 	old.AwaitReady()
 	end(old, "POST", "/users/before/logout")
 
-	current := gatewaytest.Start(t, "REDIS_URL="+redis.URL())
+	current := gatewaytest.Start(t, settings...)
 	end(old, "POST", "/users/during/logout")
 	end(current, "POST", "/users/new/logout")
 	end(current, "DELETE", "/users/erased-user")
@@ -58,7 +59,7 @@ func TestIntegrationLogoutsCrossBetweenThisReleaseAndTheLast(t *testing.T) {
 	// These keys expire after 30 days.
 	rdb.Del(t.Context(), append(rdb.Keys(t.Context(), "*:logout1").Val(), "logouts1")...)
 
-	current = gatewaytest.Start(t, "REDIS_URL="+redis.URL())
+	current = gatewaytest.Start(t, settings...)
 	for _, userID := range users {
 		expect(current, userID, 401)
 	}

@@ -10,6 +10,12 @@ import (
 	"herald/internal/testing/await"
 )
 
+// logoutFamily has the marks that never expire. Each erased user leaves one, of at most logoutBytes.
+const (
+	logoutFamily = "logout2:{<slot tag>}:<hash>"
+	logoutBytes  = 64
+)
+
 // census is what Redis holds on one morning. The maps are in bytes, by family.
 type census struct {
 	day, users, notifications int
@@ -70,6 +76,9 @@ func (y *year) checkGrowth(all families, steady census) (today census) {
 	if steady.users != today.users {
 		y.t.Errorf("the number of users went from %d to %d", steady.users, today.users)
 	}
+	if bytes := today.content[logoutFamily]; bytes > y.erasures*logoutBytes {
+		y.t.Errorf("%d erasures have left %d bytes of logouts", y.erasures, bytes)
+	}
 	for _, name := range today.grownSince(steady) {
 		y.t.Errorf("%s grows: %d bytes of content on day %d, %d on day %d", name, steady.content[name], steady.day, today.content[name], today.day)
 	}
@@ -82,7 +91,7 @@ func (y *year) checkGrowth(all families, steady census) (today census) {
 func (c census) grownSince(earlier census) (names []string) {
 	for name, after := range c.content {
 		before := earlier.content[name]
-		if name != indexFamily && after > before+before/5+256 {
+		if name != indexFamily && name != logoutFamily && after > before+before/5+256 {
 			names = append(names, name)
 		}
 	}

@@ -138,9 +138,14 @@ func (y *year) logIn(u *user) {
 	y.browser(u, "POST", "/devices", object{"app": "shop", "platform": "ios", "token": y.services.expo.Token(u.name)})
 }
 
+func (y *year) erase(u *user) {
+	y.backend("DELETE", u.path(), nil)
+	y.erasures++
+}
+
 // replaceUsers erases one user at once. Another just stays away, and is erased after the retention.
 func (y *year) replaceUsers() {
-	y.backend("DELETE", y.users[erasedMonthly].path(), nil)
+	y.erase(y.users[erasedMonthly])
 	y.users[erasedMonthly] = y.signUp(erasedMonthly)
 
 	leaver := y.users[leavesMonthly]
@@ -157,7 +162,7 @@ func (y *year) replaceUsers() {
 	if oldest.leftDay > lowerDay {
 		y.checkOnlySettingsRemain(oldest)
 	}
-	y.backend("DELETE", oldest.path(), nil)
+	y.erase(oldest)
 	y.departed = y.departed[1:]
 }
 

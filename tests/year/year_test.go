@@ -56,6 +56,7 @@ type year struct {
 
 	users         []*user // a newcomer takes the place of the user who leaves
 	departed      []*user // not erased yet
+	erasures      int
 	announcements []announcement
 	workspaces    map[string]string // by the title with which a notification was published
 	compared      int               // items
