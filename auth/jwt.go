@@ -108,6 +108,9 @@ func (v *Verifier) SetKeys(keys *JWTKeys) (removed []KeyHash) {
 	return removed
 }
 
+// AcceptsTokens reports whether a key, or a source of keys, is configured.
+func (v *Verifier) AcceptsTokens() bool { return v.keys.Load().Len() > 0 || len(v.o.JWKS) > 0 }
+
 // Trusts reports whether a key is configured, or is in the last usable set of a provider. It never waits.
 func (v *Verifier) Trusts(key KeyHash) bool {
 	published := func(j *JWKS) bool { return j.trusted.Load().has(key) }

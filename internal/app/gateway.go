@@ -155,8 +155,6 @@ type Gateway struct {
 
 	dataServer atomic.Pointer[box.Server] // for the log; nil without HERALD_DATA
 
-	lastErasure atomic.Int64 // the cutoff of the last erasure on any node, in Unix seconds
-
 	lastLoss atomic.Pointer[module.Incident] // nil until Redis is found empty or set back
 }
 

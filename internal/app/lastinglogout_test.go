@@ -136,11 +136,12 @@ func TestErasureEndsEarlierTokensAndKeepsNoID(t *testing.T) {
 	settings := []string{"REDIS_URL=" + redis.URL(), "HERALD_JWT_BACKENDS=*"}
 	g, other := apptest.Start(t, settings...), apptest.Start(t, settings...)
 
-	// The second and third erasure are part of a series.
 	for i := range 3 {
 		userID := fmt.Sprint("erased-user-", i)
 		earlier := scopedBearer(userID, time.Now())
-		expectAccess(t, other, earlier, 200, 200)
+		if i == 0 { // the others have never shown a token
+			expectAccess(t, other, earlier, 200, 200)
+		}
 
 		await.True(t, "the erasure", func() bool { return g.Backend("DELETE", "/users/"+userID, "").Status == 200 })
 		later := scopedBearer(userID, time.Now())

@@ -18,12 +18,6 @@ import (
 // logoutQuestion makes the nodes confirm that they have closed a user's connections.
 const logoutQuestion = "logout"
 
-// activeAnswer is a node's answer to logoutQuestion if the user has shown it a token lately.
-const activeAnswer = "active"
-
-// erasureSeriesGap is the longest time from one erasure's cutoff to the next erasure of a series.
-const erasureSeriesGap = time.Second
-
 // maxCutoffWait limits the wait for a cutoff. It is reached only if a node whose clock is ahead has logged the user out.
 const maxCutoffWait = 5 * time.Second
 
@@ -84,10 +78,7 @@ func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, 
 	}
 
 	failures = append(failures, g.logouts.Announce(ctx, logout))
-
-	_, err = g.confirmLogout(ctx, logout)
-	failures = append(failures, err)
-
+	failures = append(failures, g.confirmLogout(ctx, logout))
 	failures = append(failures, g.push.UnsubscribeAll(ctx, userID))
 	failures = append(failures, g.phones.Erase(ctx, userID))
 
@@ -97,12 +88,7 @@ func (g *Gateway) logOut(ctx context.Context, userID string) (api.LogoutResult, 
 }
 
 // logOutErased implements api.ErasureLogout.
-//
-// A token's iat has whole seconds, so only a response that waits for the cutoff lets a token work that is issued right
-// afterward. A series of erasures would take a second for each user, so it waits only for those who use tokens now.
 func (g *Gateway) logOutErased(ctx context.Context, userID string) (confirm func() error, finish func(), _ error) {
-	waits := time.Since(time.Unix(g.lastErasure.Load(), 0)) > erasureSeriesGap
-
 	logout, err := g.logouts.Record(ctx, logouts.Logout{UserID: userID, Cutoff: nextSecond(), Erasure: true})
 	if err != nil {
 		return nil, nil, err
@@ -110,14 +96,13 @@ func (g *Gateway) logOutErased(ctx context.Context, userID string) (confirm func
 
 	confirm = func() error {
 		announceErr := g.logouts.Announce(ctx, logout)
-		active, err := g.confirmLogout(ctx, logout)
-		waits = waits || active
+		confirmErr := g.confirmLogout(ctx, logout)
 
-		return cmp.Or(announceErr, err)
+		return cmp.Or(announceErr, confirmErr)
 	}
 
 	finish = func() {
-		if waits {
+		if g.credentials.tokens.AcceptsTokens() {
 			awaitCutoff(ctx, logout)
 		}
 	}
@@ -132,22 +117,19 @@ func awaitCutoff(ctx context.Context, logout logouts.Logout) {
 	redisx.Sleep(ctx, min(time.Until(logout.Cutoff), maxCutoffWait))
 }
 
-// confirmLogout fails unless every living node has closed the user's connections. It reports whether the user has shown
-// any node a token lately.
-func (g *Gateway) confirmLogout(ctx context.Context, logout logouts.Logout) (active bool, _ error) {
+// confirmLogout fails unless every living node has closed the user's connections.
+func (g *Gateway) confirmLogout(ctx context.Context, logout logouts.Logout) error {
 	for _, answer := range g.members.Ask(ctx, logoutQuestion, []byte(logout.String())) {
 		if answer.Err != nil {
-			return false, fmt.Errorf("%w: %s: %w", api.ErrSilentNode, answer.Node, answer.Err)
+			return fmt.Errorf("%w: %s: %w", api.ErrSilentNode, answer.Node, answer.Err)
 		}
-
-		active = active || string(answer.Body) == activeAnswer
 	}
 
-	return active, nil
+	return nil
 }
 
 // answerLogout answers logoutQuestion. A node of 0.14.0 waits for the answer, so its logout lasts once it has responded.
-func (g *Gateway) answerLogout(ctx context.Context, args []byte) (answer []byte, _ error) {
+func (g *Gateway) answerLogout(ctx context.Context, args []byte) ([]byte, error) {
 	logout, ok := logouts.Parse(string(args))
 	if !ok {
 		return nil, errors.New("the logout is malformed")
@@ -155,11 +137,7 @@ func (g *Gateway) answerLogout(ctx context.Context, args []byte) (answer []byte,
 
 	g.applyLogout(logout)
 
-	if g.logouts.IsActive(logout.UserID) {
-		answer = []byte(activeAnswer)
-	}
-
-	return answer, g.logouts.Copy(ctx, logout.UserID)
+	return nil, g.logouts.Copy(ctx, logout.UserID)
 }
 
 // hearLogout handles a message on logouts.Channel.
@@ -179,10 +157,6 @@ func (g *Gateway) hearLogout(text string) {
 
 // applyLogout closes a user's connections on this node. It never blocks.
 func (g *Gateway) applyLogout(logout logouts.Logout) {
-	if logout.Erasure {
-		g.lastErasure.Store(logout.Cutoff.Unix())
-	}
-
 	g.logouts.Remember(logout) // first, or a client could return with its ticket
 	g.hub.LogOut(logout.UserID)
 }

@@ -43,7 +43,6 @@ func TestIntegrationRepairKeepsLogoutsAndUsersWhoCameBack(t *testing.T) {
 	snapshot, err := os.ReadFile(filepath.Join(original.Dir(), "dump.rdb"))
 	check(t, err)
 
-	g.Do("GET", "/inbox", "", issue("back"))
 	backend(t, g, "DELETE", "/users/back", "")
 	later := map[string]string{"back": issue("back"), "returned": issue("returned")}
 	g.Publish("back", `{"title":"After"}`)

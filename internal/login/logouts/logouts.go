@@ -16,7 +16,6 @@ package logouts
 import (
 	"context"
 	"embed"
-	"hash/maphash"
 	"strconv"
 	"strings"
 	"sync"
@@ -79,8 +78,7 @@ type Store struct {
 	timeout  time.Duration
 	hears    func() bool
 	allNew   func(context.Context) bool
-	pageSize int64 // entries of a list that Refresh asks for at once
-	seed     maphash.Seed
+	pageSize int64         // entries of a list that Refresh asks for at once
 	uncopied chan struct{} // wakes Run; never closed
 
 	used          atomic.Bool  // this node has learned of a logout
@@ -92,7 +90,6 @@ type Store struct {
 	mu       sync.Mutex                      // held while an entry of recent or backends is replaced
 	recent   recent.Map[string, auth.Logout] // by the hash of the user's ID
 	cached   recent.Map[string, cachedMarks] // by user
-	active   recent.Map[uint64, struct{}]    // see IsActive
 	backends sync.Map                        // a *backend for each user ID; reading it takes no lock
 
 	backendCount int // guarded by mu
@@ -102,10 +99,9 @@ type Store struct {
 func New(rdb redisx.Commands, o Options) *Store {
 	return &Store{
 		rdb: rdb, keys: o.Keys, timeout: o.Timeout, hears: o.Hears, allNew: o.AllHaveAbility,
-		pageSize: 1000, seed: maphash.MakeSeed(), uncopied: make(chan struct{}, 1),
+		pageSize: 1000, uncopied: make(chan struct{}, 1),
 		recent: recent.Map[string, auth.Logout]{Life: recentLife},
 		cached: recent.Map[string, cachedMarks]{Life: cacheLife, Most: maxCached},
-		active: recent.Map[uint64, struct{}]{Life: cacheLife, Most: maxCached},
 	}
 }
 

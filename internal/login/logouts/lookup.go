@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"hash/maphash"
 	"strings"
 	"time"
 
@@ -150,23 +149,12 @@ func (s *Store) readList(ctx context.Context, list *keyschema.Family, toHash fun
 // CheckUser fails with auth.ErrCredentials if a token on a user's route was logged out, and with redisx.ErrUnavailable
 // if that cannot be told.
 func (s *Store) CheckUser(ctx context.Context, p auth.Principal) error {
-	if !p.Issued.IsZero() {
-		s.active.Set(maphash.String(s.seed, p.UserID), struct{}{})
-	}
-
 	logout, err := s.Lookup(ctx, p.UserID)
 	if err != nil {
 		return err
 	}
 
 	return p.CheckLogout(logout)
-}
-
-// IsActive reports whether a user has shown this node a token with iat in the last minute or two.
-func (s *Store) IsActive(userID string) bool {
-	_, active := s.active.Get(maphash.String(s.seed, userID))
-
-	return active
 }
 
 // Lookup returns which of a user's tokens were logged out.
