@@ -18,10 +18,10 @@ import (
 // mixedDigestFile is Redis's data from release 0.13.0, which collects the notifications of unregistered workspaces in one
 // digest, also on a custom channel. The user ana has quiet hours all day, and four notifications wait for the channel
 // slack: two in the workspace acme, of which one is a group, one in beta, and one in none.
-const mixedDigestFile = "testdata/mixed-digest-0.13.0.rdb"
+const mixedDigestFile = "testdata/mixed-digest-0.13.0.snapshot"
 
 // mixedDigestTime is when that file was written.
-var mixedDigestTime = time.Unix(1799464320, 0)
+var mixedDigestTime = time.Unix(1799478760, 0)
 
 func TestWaitingDigestOfSeveralWorkspacesIsSplit(t *testing.T) {
 	t.Parallel()
