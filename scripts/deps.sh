@@ -96,6 +96,9 @@ need_integration() {
 	need_debian '/usr/lib/*/webkit2gtk-4.*/MiniBrowser' libwebkit2gtk-4.1-0 libgl1-mesa-dri
 	for module in django pip setuptools wheel; do need_debian /usr/lib/python3/dist-packages/$module python3-$module; done
 	need_debian /usr/lib/python3/dist-packages/flask_login python3-flask-login
+	need_debian '/usr/share/rubygems-integration/all/gems/devise-*' ruby-devise
+	need_debian '/usr/share/rubygems-integration/all/gems/webrick-*' ruby-webrick
+	need_debian /usr/share/php/Illuminate/Foundation php-laravel-framework
 	# For the examples of docs/other-languages.md.
 	need_debian php php-cli
 	need_debian '/usr/lib/php/*/curl.so' php-curl

@@ -54,8 +54,9 @@ func TestIntegrationLoginOfAuthJS(t *testing.T) {
 	}
 	in := integrationOf(t, "Auth.js")
 	in.settings = append(in.settings, "HERALD_TRUSTED_PROXIES=127.0.0.1")
-	cmd := exec.Command(node, "--input-type=module", "-e", "import {app, ExpressAuth, options, serve} from './app.mjs';\n"+in.files["app.js"]+"await serve();")
+	cmd := exec.Command(node, "--input-type=module", "-e", "import {app, serve} from './app.mjs';\n"+in.files["app.js"]+"await serve();")
 	cmd.Dir = "authjs"
+	cmd.Env = append(os.Environ(), "AUTH_SECRET=Zq3v8Kp1Xw6Ty9Rb2Nd5Hj7Lm0Cf4Gs8")
 	a := startRealApp(t, cmd, in)
 	var browser []string
 	for cookie, name := range map[string]string{"session-token=": "Ana", "session-token.1=": strings.Repeat("a", 4000)} {
@@ -70,7 +71,7 @@ func TestIntegrationLoginOfAuthJS(t *testing.T) {
 		s.expect(t, "notification")
 	}
 
-	// Auth.js replaces its cookie in every response, and looks for another one over http.
+	// Auth.js's own route replaces its cookie in every response, and looks for another one over http.
 	bare := gatewaytest.Settings("", "HERALD_AUTH_URL="+a.url+"/auth/session", "HERALD_AUTH_USER_PATH=user.id", "HERALD_AUTH_TTL=1s",
 		"HERALD_AUTH_FORWARD=proto", "HERALD_TRUSTED_PROXIES=127.0.0.1", "HERALD_ALLOWED_ORIGINS=https://app.example.com")
 	g := gatewaytest.Start(t, bare...)

@@ -27,7 +27,7 @@ func startFlask(t *testing.T, sessions string) *realApp {
 		t.Fatal(err)
 	}
 
-	in := integrationOf(t, "Flask-Login")
+	in := integrationIn(t, "login-cookies.md", "Flask-Login")
 
 	return startRealApp(t, exec.Command(python, "-c", string(own)+in.files["app.py"]+"serve()", sessions), in)
 }
@@ -87,7 +87,7 @@ func TestIntegrationLoginOfFlask(t *testing.T) {
 			}
 
 			s.expect(t, "hello")
-			a.awaitChecks()
+			a.expectSessionsUntouched(a.awaitChecks)
 			a.g.Publish("ana", `{"text":"hello"}`)
 			s.expect(t, "notification")
 

@@ -24,8 +24,9 @@ type integration struct {
 }
 
 var (
-	namedCode      = regexp.MustCompile("(?ms)^```(?:python|js)\n(?:#|//) (\\S+)\n(.*?)^```$")
+	namedCode      = regexp.MustCompile("(?ms)^```(?:python|js|ruby|php)\n(?:#|//) (\\S+)\n(.*?)^```$")
 	commandSetting = regexp.MustCompile(`(?m)^ *(HERALD_(?:AUTH|ALLOWED|TRUSTED|SESSION)_\w+=\S+)(?: \\)?$`)
+	lastNumber     = regexp.MustCompile(`(\d+)\D*$`)
 )
 
 func integrationOf(t *testing.T, heading string) integration {
@@ -74,7 +75,7 @@ type realApp struct {
 
 const appPage = "Origin: http://localhost:8000"
 
-// startRealApp runs a program that prints its port.
+// startRealApp runs a program whose first line has its port as the last number.
 func startRealApp(t *testing.T, cmd *exec.Cmd, in integration) *realApp {
 	t.Helper()
 	_, lines := childtest.Start(t, cmd)
@@ -82,7 +83,11 @@ func startRealApp(t *testing.T, cmd *exec.Cmd, in integration) *realApp {
 	if !lines.Scan() {
 		t.Fatalf("the app does not listen: %v", lines.Err())
 	}
-	a := &realApp{t: t, url: "http://127.0.0.1:" + lines.Text(), header: http.Header{"Content-Type": {"application/json"}}}
+	port := lastNumber.FindStringSubmatch(lines.Text())
+	if port == nil {
+		t.Fatalf("the app has printed %q", lines.Text())
+	}
+	a := &realApp{t: t, url: "http://127.0.0.1:" + port[1], header: http.Header{"Content-Type": {"application/json"}}}
 	a.transport = http.DefaultTransport
 	settings := []string{"HERALD_AUTH_TTL=1s"}
 	for _, s := range in.settings {
@@ -152,7 +157,7 @@ func TestIntegrationLoginOfDjango(t *testing.T) {
 	if _, err := os.Stat("/usr/lib/python3/dist-packages/django"); err != nil {
 		redistest.Missing(t, "python3-django is not installed: run `make deps`")
 	}
-	in, dir := integrationOf(t, "Django"), t.TempDir()
+	in, dir := integrationIn(t, "login-cookies.md", "Django"), t.TempDir()
 	for _, name := range []string{"serve.py", "settings.py", "urls.py"} {
 		own, err := os.ReadFile("djangoapp/" + name)
 		if err == nil {
@@ -165,7 +170,9 @@ func TestIntegrationLoginOfDjango(t *testing.T) {
 	a := startRealApp(t, exec.Command(python, filepath.Join(dir, "serve.py")), in)
 	a.header.Set("Host", "app.example.com")
 	a.header.Set("X-Forwarded-Proto", "https")
-	a.receiveAndLogOut(a.post("/login", `{"username":"ana","password":"ana's password"}`), "/logout")
+	userID := a.post("/login", `{"username":"ana","password":"ana's password"}`)
+	a.expectSessionsUntouched(func() { expectUser(t, a.g, userID, a.cookie()) })
+	a.receiveAndLogOut(userID, "/logout")
 }
 
 func TestIntegrationLoginOfBetterAuth(t *testing.T) {

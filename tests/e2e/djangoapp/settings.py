@@ -4,6 +4,7 @@ SECRET_KEY = "only for tests"
 ALLOWED_HOSTS = ["app.example.com"]
 SECURE_SSL_REDIRECT = True
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
+SESSION_SAVE_EVERY_REQUEST = True  # an idle timeout
 ROOT_URLCONF = "urls"
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.sessions"]
 MIDDLEWARE = [

@@ -3,6 +3,7 @@
 import json
 
 from django.contrib import auth
+from django.contrib.sessions.models import Session
 from django.http import HttpResponse
 from django.urls import path
 
@@ -18,4 +19,8 @@ def log_out(request):
     return HttpResponse()
 
 
-urlpatterns = [path("login", log_in), path("logout", log_out)]
+def stored(request):
+    return HttpResponse(str(list(Session.objects.values_list())))
+
+
+urlpatterns = [path("login", log_in), path("logout", log_out), path("stored", stored)]

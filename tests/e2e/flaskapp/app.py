@@ -16,9 +16,10 @@ class User(UserMixin):
 
 
 class ServerSessions(SessionInterface):
-    """Keeps sessions on the server, so that a check which ends one logs its user out."""
+    """Keeps sessions on the server, so that the test sees when a check saves one."""
 
     stored = {}
+    saves = 0
 
     def open_session(self, app, request):
         return SecureCookieSession(self.stored.get(request.cookies.get("session"), {}))
@@ -29,6 +30,8 @@ class ServerSessions(SessionInterface):
             key = secrets.token_hex()
             response.set_cookie("session", key)
         self.stored[key] = dict(session)
+        if session:
+            ServerSessions.saves += 1
 
 
 app = Flask(__name__)
@@ -50,6 +53,11 @@ def log_in():
 @app.post("/me")
 def me():
     return {"user": {"id": current_user.get_id()}}
+
+
+@app.get("/stored")
+def stored():
+    return str(ServerSessions.saves)
 
 
 @app.post("/logout")
