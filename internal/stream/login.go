@@ -17,6 +17,10 @@ import (
 const (
 	loginChecks = 16              // the default of Options.LoginChecks
 	loginRetry  = 2 * time.Second // the average pause after a connection's check has failed
+
+	// rejectedCopyRetryMs is in the bye frame after the app has rejected a connection's cookies. No other 4001 has a
+	// retry time, so it tells the client that a 401 for the browser's own cookies is a logout, and not an expiry.
+	rejectedCopyRetryMs = 1000
 )
 
 // hasLogin reports whether the app's login has admitted a socket.
@@ -42,6 +46,8 @@ func (s *Streams) checkLogin(ctx context.Context, batch []*hub.Socket) bool {
 	st := sock.Data.(*stream)
 	until, err := s.o.CheckLogin(ctx, sock.UserID, st.cookies())
 	switch {
+	case errors.Is(err, auth.ErrReplaced) && errors.Is(err, auth.ErrNoLogin):
+		sock.Close(notify.CloseExpired, rejectedCopyRetryMs)
 	case errors.Is(err, auth.ErrReplaced):
 		sock.Close(notify.CloseExpired, 0) // the browser returns with its current cookies
 	case errors.Is(err, auth.ErrCredentials):
