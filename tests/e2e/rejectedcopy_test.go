@@ -22,11 +22,14 @@ func TestIntegrationOnlyTheBrowsersOwnCookieProvesALogout(t *testing.T) {
 			p := b.openAt(url)
 			p.await("Ana's inbox", showsAnasInbox)
 
+			// The page's first requests end its first polls. The gateway has a copy only of a poll that waits.
+			app.awaitCalls(t, "Cookie: app=old", 3)
 			app.set("app=new", "ana")
 			p.run(`document.cookie = "app=new"`)
 			app.set("app=old", "")
 			p.await("a new connection without a clear", `opens > 1 && clears.length === 0 && `+showsAnasInbox)
 
+			app.awaitCalls(t, "Cookie: app=new", 3)
 			app.set("app=new", "")
 			p.await("the logout", `herald.state === "closed" && clears.at(-1) === "ana out" && `+inboxTexts+` === ""`)
 		})
