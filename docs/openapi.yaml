@@ -7730,11 +7730,6 @@ components:
               oldest: { $ref: '#/components/schemas/Oldest' }
               expiresIn: { $ref: '#/components/schemas/ExpiresIn' }
               room: { $ref: '#/components/schemas/Room' }
-              q:
-                description: |
-                  The search query from the request. If this field is missing, the node hasn't
-                  searched.
-                type: string
               next:
                 description: |
                   Pass this as `after` or `before`, whichever you used, to get the next page. It is
