@@ -4232,6 +4232,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /devices:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: registerDevice
       tags: [Mobile push]
@@ -4304,6 +4306,7 @@ paths:
         default: {$ref: '#/components/responses/OtherError'}
   /devices/{id}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - name: id
         in: path
         required: true
@@ -4634,6 +4637,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /ws:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: connectWebSocket
       tags: [Streams]
@@ -4698,6 +4703,7 @@ paths:
           description: |
             - `bad_request`: `detail` says what is wrong.
             - `two_users`: the request has the credentials of two different users.
+            - `other_user`: the credentials don't belong to the user that `heraldUser` names.
             - `bad_handshake`: the WebSocket handshake doesn't follow RFC 6455.
           headers:
             Sec-WebSocket-Version:
@@ -4739,6 +4745,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /events:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: connectEvents
       tags: [Streams]
@@ -4867,6 +4875,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /poll:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: poll
       tags: [Streams]
@@ -5036,6 +5046,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: listInbox
       tags: [Inbox]
@@ -5066,6 +5078,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/counts:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: countInbox
       tags: [Inbox]
@@ -5098,6 +5112,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/read:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markRead
       tags: [Inbox]
@@ -5135,6 +5151,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/seen:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markSeen
       tags: [Inbox]
@@ -5157,6 +5175,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/ack:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: acknowledge
       tags: [Inbox]
@@ -5217,6 +5237,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/state:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markNotifications
       tags: [Inbox]
@@ -5239,6 +5261,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/action:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: takeAction
       tags: [Inbox]
@@ -5324,6 +5348,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/mutes:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: listMutes
       tags: [Mutes]
@@ -5404,6 +5430,7 @@ paths:
         default: {$ref: '#/components/responses/OtherError'}
   /inbox/mutes/{about}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - $ref: '#/components/parameters/MutedThing'
     put:
       operationId: mute
@@ -5450,6 +5477,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /preferences:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getOwnPreferences
       tags: [Preferences]
@@ -5541,6 +5570,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /preferences/resubscribe:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: endOwnUnsubscribe
       tags: [Preferences]
@@ -5601,6 +5632,7 @@ paths:
         default: {$ref: '#/components/responses/OtherError'}
   /preferences/workspaces/{workspace}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - $ref: '#/components/parameters/WorkspaceId'
     get:
       operationId: getOwnWorkspacePreferences
@@ -5671,6 +5703,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /push/key:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getPushKey
       tags: [Web Push]
@@ -5717,6 +5751,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /push/subscriptions:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: subscribePush
       tags: [Web Push]
@@ -6021,6 +6057,8 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
   /sessions/current:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getCurrentSession
       tags: [Current session]
@@ -7184,6 +7222,13 @@ components:
         also accept an ID with single slashes that a proxy has decoded.
       schema: {type: string, minLength: 1}
       example: acme
+    HeraldUser:
+      name: heraldUser
+      in: query
+      description: |
+        The ID of [the user whom your client shows](protocol.md#name-the-user-whom-your-client-shows).
+        If the credentials belong to somebody else, the request gets a 400, and reads and changes nothing.
+      schema: {$ref: '#/components/schemas/UserId'}
     IncludeOptions:
       name: include
       in: query
@@ -7838,6 +7883,7 @@ components:
       description: |
         - `bad_request`: `detail` says what is wrong.
         - `two_users`: the request has the credentials of two different users.
+        - `other_user`: the credentials don't belong to the user that `heraldUser` names.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -10918,7 +10964,9 @@ components:
           type: integer
           format: int64
           minimum: 1
-          description: The number of milliseconds to wait before you reconnect.
+          description: |
+            The number of milliseconds to wait before you reconnect. With the code 4001, it means that
+            [your app has rejected the gateway's copy of a cookie](protocol.md#when-your-app-rejects-a-cookie).
     TicketFrame:
       description: A new resume ticket, which replaces the one from `hello`.
       type: object
@@ -11066,6 +11114,7 @@ components:
             - needs_consent
             - not_found
             - origin_not_allowed
+            - other_user
             - overloaded
             - rate_limited
             - schedule_full

@@ -4262,6 +4262,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /devices:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: registerDevice
       tags: [Mobile push]
@@ -4335,6 +4337,7 @@ paths:
 
   /devices/{id}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - name: id
         in: path
         required: true
@@ -4669,6 +4672,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /ws:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: connectWebSocket
       tags: [Streams]
@@ -4733,6 +4738,7 @@ paths:
           description: |
             - `bad_request`: `detail` says what is wrong.
             - `two_users`: the request has the credentials of two different users.
+            - `other_user`: the credentials don't belong to the user that `heraldUser` names.
             - `bad_handshake`: the WebSocket handshake doesn't follow RFC 6455.
           headers:
             Sec-WebSocket-Version:
@@ -4775,6 +4781,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /events:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: connectEvents
       tags: [Streams]
@@ -4904,6 +4912,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /poll:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: poll
       tags: [Streams]
@@ -5074,6 +5084,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: listInbox
       tags: [Inbox]
@@ -5105,6 +5117,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/counts:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: countInbox
       tags: [Inbox]
@@ -5138,6 +5152,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/read:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markRead
       tags: [Inbox]
@@ -5176,6 +5192,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/seen:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markSeen
       tags: [Inbox]
@@ -5199,6 +5217,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/ack:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: acknowledge
       tags: [Inbox]
@@ -5258,6 +5278,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/state:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: markNotifications
       tags: [Inbox]
@@ -5281,6 +5303,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/action:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: takeAction
       tags: [Inbox]
@@ -5367,6 +5391,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /inbox/mutes:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: listMutes
       tags: [Mutes]
@@ -5448,6 +5474,7 @@ paths:
 
   /inbox/mutes/{about}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - $ref: '#/components/parameters/MutedThing'
     put:
       operationId: mute
@@ -5495,6 +5522,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /preferences:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getOwnPreferences
       tags: [Preferences]
@@ -5587,6 +5616,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /preferences/resubscribe:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: endOwnUnsubscribe
       tags: [Preferences]
@@ -5646,6 +5677,7 @@ paths:
 
   /preferences/workspaces/{workspace}:
     parameters:
+      - $ref: '#/components/parameters/HeraldUser'
       - $ref: '#/components/parameters/WorkspaceId'
     get:
       operationId: getOwnWorkspacePreferences
@@ -5717,6 +5749,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /push/key:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getPushKey
       tags: [Web Push]
@@ -5764,6 +5798,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /push/subscriptions:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     post:
       operationId: subscribePush
       tags: [Web Push]
@@ -6067,6 +6103,8 @@ paths:
         default: { $ref: '#/components/responses/OtherError' }
 
   /sessions/current:
+    parameters:
+      - $ref: '#/components/parameters/HeraldUser'
     get:
       operationId: getCurrentSession
       tags: [Current session]
@@ -7245,6 +7283,13 @@ components:
         also accept an ID with single slashes that a proxy has decoded.
       schema: { type: string, minLength: 1 }
       example: acme
+    HeraldUser:
+      name: heraldUser
+      in: query
+      description: |
+        The ID of [the user whom your client shows](protocol.md#name-the-user-whom-your-client-shows).
+        If the credentials belong to somebody else, the request gets a 400, and reads and changes nothing.
+      schema: { $ref: '#/components/schemas/UserId' }
     IncludeOptions:
       name: include
       in: query
@@ -7906,6 +7951,7 @@ components:
       description: |
         - `bad_request`: `detail` says what is wrong.
         - `two_users`: the request has the credentials of two different users.
+        - `other_user`: the credentials don't belong to the user that `heraldUser` names.
       content:
         application/problem+json:
           schema: { $ref: '#/components/schemas/Problem' }
@@ -11038,7 +11084,9 @@ components:
           type: integer
           format: int64
           minimum: 1
-          description: The number of milliseconds to wait before you reconnect.
+          description: |
+            The number of milliseconds to wait before you reconnect. With the code 4001, it means that
+            [your app has rejected the gateway's copy of a cookie](protocol.md#when-your-app-rejects-a-cookie).
     TicketFrame:
       description: A new resume ticket, which replaces the one from `hello`.
       type: object
@@ -11188,6 +11236,7 @@ components:
             - needs_consent
             - not_found
             - origin_not_allowed
+            - other_user
             - overloaded
             - rate_limited
             - schedule_full
