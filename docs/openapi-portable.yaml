@@ -620,9 +620,10 @@ paths:
       tags: [User data]
       summary: Erase a user
       description: |
-        Permanently deletes a user's data, for example when they close their account. Herald closes
-        the user's connections with code 4002, and broadcasts that are still running skip the user.
-        It deletes the user's:
+        Permanently deletes a user's data, for example when they close their account. Herald first
+        logs the user out: it closes their connections with code 4002, and rejects their JWTs whose
+        `iat` is before the erasure. Broadcasts that are still running skip the user. It deletes the
+        user's:
 
         - Notification history, with its read and archived state.
         - Scheduled notifications, and pending fallbacks, digests and webhooks.
@@ -632,14 +633,20 @@ paths:
         - Access to live resources.
 
         If you get a 503, retry. After a node has crashed, this route can respond with 503 for up to
-        10 seconds.
+        10 seconds. It removes the data all the same, so nothing is sent meanwhile.
+
+        The response can take up to a second, so that
+        [a token that you issue afterward works](security.md#erase-a-user).
 
         Some data remains:
 
         - If the user is an actor in other users' grouped notifications, their ID, name and avatar
           stay there.
-        - The user's JWTs, their logins in your app, and sessions that another program manages stay
-          valid. If the user returns, their inbox contains only the current announcements.
+        - The user's JWTs without `iat`, their logins in your app, and sessions that another program
+          manages stay valid. If the user returns, their inbox contains only the current
+          announcements.
+        - The time of the erasure stays under a hash of the user's ID, so that Herald can reject
+          their earlier JWTs.
         - The Redis key `revoked` keeps the user's ID for 20 minutes, so that Herald can reject
           the resume tickets of their sessions.
       security:
@@ -4041,8 +4048,9 @@ paths:
         - Herald revokes the user's gateway sessions, and clears their cached logins.
         - It closes all of the user's connections with code 4002.
         - It removes all of the user's push subscriptions and mobile devices.
-        - For 30 days, the user's JWTs get a 401 if their `iat` is before the logout or is missing.
-          This continues even if you erase the user.
+        - The user's JWTs get a 401 on every route if their `iat` is before the logout. This never
+          expires, and continues even if you erase the user.
+        - For 30 days, the user's JWTs without `iat` get a 401 on the routes for users.
         - For 20 minutes, Herald neither issues nor accepts resume tickets for the user, so their
           clients reconnect with a token or a cookie.
 
@@ -7097,10 +7105,10 @@ components:
 
         **After a logout**
 
-        For 30 days after you [log a user out everywhere](#tag/Sessions/operation/logoutUser), that
-        user's tokens get a 401 if their `iat` is before the logout or is missing, and `detail` says
-        which. `HERALD_JWT_LEEWAY` doesn't apply to this comparison. Herald checks it on the routes
-        for users and when a client connects, but not on the routes for backends.
+        After you [log a user out everywhere](#tag/Sessions/operation/logoutUser) or erase them,
+        their tokens get a 401 on every route if their `iat` is before that time.
+        `HERALD_JWT_LEEWAY` doesn't apply to this comparison. Tokens without `iat` get a 401 only on
+        the routes for users, for 30 days after a logout. An erasure spares them.
 
         **Configured keys**
 

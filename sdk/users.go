@@ -109,8 +109,8 @@ type LogoutResult struct {
 // LogoutUser logs a user out everywhere, for example after a password change.
 //
 // Herald ends the user's gateway sessions, forgets their cached logins, closes all of their
-// connections, and removes their push subscriptions and devices. For 30 days, it rejects the user's
-// tokens that were issued before the logout or have no "iat" claim. It never ends your app's own
+// connections, and removes their push subscriptions and devices. It rejects the user's earlier
+// tokens for good, and those without an "iat" claim for 30 days. It never ends your app's own
 // sessions.
 //
 // The call waits for up to a second, so that a token that you issue afterwards works. It is safe to
@@ -227,7 +227,7 @@ func (c *Client) QueryPresence(ctx context.Context, userIDs []string) ([]Presenc
 // EraseUser deletes everything that Herald stores for a user, and closes their connections.
 //
 // The user's ID, name and avatar remain in other users' grouped notifications in which they are an
-// actor. JWTs and your app's own logins stay valid.
+// actor. Their earlier JWTs are rejected. JWTs without "iat" and your app's own logins stay valid.
 //
 // The API key needs the scope "sessions".
 func (c *Client) EraseUser(ctx context.Context, userID string) error {

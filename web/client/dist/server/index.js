@@ -1677,9 +1677,9 @@ var Herald = class {
    * Logs a user out everywhere, for example after a password change.
    *
    * Herald ends the user's gateway sessions, forgets their cached logins, closes all of their
-   * connections, and removes their push subscriptions and devices. For 30 days, it rejects the
-   * user's tokens that were issued before the logout or have no `iat` claim. It never ends your
-   * app's own sessions.
+   * connections, and removes their push subscriptions and devices. It rejects the user's earlier
+   * tokens for good, and those without an `iat` claim for 30 days. It never ends your app's own
+   * sessions.
    *
    * The call waits for up to a second, so that a token that you issue afterwards works. It is safe
    * to retry.
@@ -1803,7 +1803,8 @@ var Herald = class {
    * Deletes everything that Herald stores for a user, and closes their connections.
    *
    * The user's ID, name and avatar remain in other users' grouped notifications in which they are
-   * an actor. JWTs and your app's own logins stay valid.
+   * an actor. Their earlier JWTs are rejected. JWTs without `iat` and your app's own logins stay
+   * valid.
    *
    * The API key needs the scope `sessions`.
    *
