@@ -152,14 +152,14 @@ type listedFlag struct {
 	variables []string
 }
 
-// example returns the flag with a value of its type.
+// example returns the flag with a value of its type. Some flags need a file that exists.
 func (f listedFlag) example(name string) string {
 	if f.value == "" {
 		return name
 	}
 	value, _, _ := strings.Cut(strings.Trim(f.value, `"`), "|")
 	if value == strings.ToUpper(value) {
-		value = cmp.Or(map[string]string{"TIME": "1s"}[value], "1")
+		value = cmp.Or(map[string]string{"TIME": "1s", "FILE": "releases.txt"}[value], "1")
 	}
 	return name + "=" + value
 }
