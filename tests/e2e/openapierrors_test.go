@@ -69,6 +69,11 @@ func refusals(t *testing.T) []refusal {
 		rdb.HSet(t.Context(), record, "until", "9999999999999")
 		return g.Backend("POST", "/notify", later, key)
 	}
+	withoutWorkspace := func() gatewaytest.Answer {
+		g.Backend("POST", "/notify", `{"userId":"42","about":"issue:1","workspace":"acme","message":1}`)
+
+		return g.Backend("DELETE", "/notifications?about=issue:1", "")
+	}
 	twice := func(method, path, body string, header ...string) func() gatewaytest.Answer {
 		return func() gatewaytest.Answer {
 			busy.Do(method, path, body, header...)
@@ -88,6 +93,7 @@ func refusals(t *testing.T) []refusal {
 		{"NotJSON", "unsupported_encoding", backend("POST", "/notify", one, "Content-Encoding: gzip")},
 		{"PublishConflict", "idempotency_in_progress", running},
 		{"IdempotencyMismatch", "idempotency_mismatch", backend("POST", "/notify", one, key)},
+		{"WorkspaceRequired", "workspace_required", withoutWorkspace},
 		{"PublishConflict", "schedule_full", backend("POST", "/notify/batch", `{"notifications":[`+strings.Repeat(later+",", 999)+later+`]}`)},
 		{"OtherError", "method_not_allowed", browser("PUT", "/notify", "")},
 		{"OtherError", "method_not_implemented", browser("BREW", "/notify", "")},
