@@ -29,3 +29,23 @@ func TestASuspendedSubscriptionGetsNothingUntilItIsRenewed(t *testing.T) {
 		t.Errorf("messages go to %d browsers", n)
 	}
 }
+
+func TestSuspensionWorksInAFullRedis(t *testing.T) {
+	t.Parallel()
+	rdb, ctx := redistest.StartAlone(t).Client(), t.Context()
+	t.Cleanup(func() { _ = rdb.Close() })
+	s := newSender(t, rdb, Options{})
+	sub := subscribeWith(t, s, "ann", pushtest.Start(t).Subscribe(), Login{Session: "laptop"})
+
+	rdb.ConfigSet(ctx, "maxmemory", "1")
+
+	err := s.Suspend(ctx, "ann", "laptop")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	list, _ := s.subscriptions(ctx, "ann")
+	if len(list) != 0 || !rdb.HExists(ctx, s.subscriptionsKey("ann"), sub.ID()).Val() {
+		t.Errorf("the subscription is not suspended, and messages go to %+v", list)
+	}
+}
