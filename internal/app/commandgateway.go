@@ -52,11 +52,15 @@ func (v *CommandGateway) EraseUser(ctx context.Context, userID string) error {
 	return api.NewEraser(v.g.broker, modules).Erase(ctx, userID)
 }
 
-// CopyLogouts makes the logouts of release 0.14.0 last, as a node does at its start.
+// CopyLogouts makes the logouts of release 0.14.0 last, as a node does at its start. It also tells the running nodes
+// to look for logouts.
 func (v *CommandGateway) CopyLogouts(ctx context.Context) error {
 	_, err := v.g.logouts.CopyAll(ctx)
+	if err != nil {
+		return err
+	}
 
-	return err
+	return v.g.logouts.AnnounceRepair(ctx)
 }
 
 // ServeAdmin serves the admin routes until ctx ends and l is closed.

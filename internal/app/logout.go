@@ -142,6 +142,11 @@ func (g *Gateway) answerLogout(ctx context.Context, args []byte) ([]byte, error)
 
 // hearLogout handles a message on logouts.Channel.
 func (g *Gateway) hearLogout(text string) {
+	if text == logouts.Repaired {
+		g.logouts.ExpectMarks()
+		return
+	}
+
 	logout, ok := logouts.Parse(text)
 	if !ok {
 		g.log.Warn("dropped a malformed logout")

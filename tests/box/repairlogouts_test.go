@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -75,4 +76,33 @@ func TestIntegrationRepairKeepsLogoutsAndUsersWhoCameBack(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestIntegrationRunningNodeLearnsOfTheLogoutsOfARepair(t *testing.T) {
+	t.Parallel()
+	now := time.Now().Unix()
+	token := "Authorization: Bearer " + gatewaytest.Token(gatewaytest.Claims{"sub": "ana", "iat": now, "exp": now + 3600})
+
+	original := redistest.StartAlone(t)
+	env := gatewaytest.Settings(original.URL())
+	g := gatewaytest.Start(t, env...)
+	g.Publish("ana", "1")
+
+	files := t.TempDir()
+	check(t, original.Client().Save(t.Context()).Err())
+	snapshot, err := os.ReadFile(filepath.Join(original.Dir(), "dump.rdb"))
+	check(t, err)
+	check(t, os.WriteFile(filepath.Join(files, "dump.rdb"), snapshot, 0o600))
+
+	backend(t, g, "POST", "/users/ana/logout", "")
+	g.Stop()
+
+	export := filepath.Join(files, "export.jsonl")
+	shell(t, env, gatewaytest.Build(t)+" export --repair "+export)
+
+	env = gatewaytest.Settings(redistest.StartAlone(t, "--dir", files, "--dbfilename", "dump.rdb").URL())
+	g = gatewaytest.Start(t, env...)
+
+	command(t, env, 0, "", "import", "--repair", export)
+	await.True(t, "the token is rejected", func() bool { return g.Do("GET", "/inbox", "", token).Status == 401 })
 }

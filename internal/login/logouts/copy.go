@@ -4,18 +4,18 @@ import (
 	"context"
 	"time"
 
+	"herald/internal/base/retry"
 	"herald/internal/base/wakeup"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 )
 
-const (
-	// copyRetry is the time until Run tries again after a failure, or looks again for nodes of 0.14.0.
-	copyRetry = 2 * time.Second
-	// clockMargin allows for a node whose clock is behind.
-	clockMargin = time.Minute
-)
+// copyRetry is the time until Run tries again after a failure, or looks again for nodes of 0.14.0.
+var copyRetry = retry.Backoff{Initial: 2 * time.Second, Max: 5 * time.Minute}
+
+// clockMargin allows for a node whose clock is behind.
+const clockMargin = time.Minute
 
 // Run gives each expiring mark a lasting copy, until ctx ends. It scans for them after a new subscription, unless there
 // was no logout since the last scan. Once no node of 0.14.0 runs, it removes the expiring marks of erasures.
@@ -29,8 +29,12 @@ func (s *Store) Run(ctx context.Context) {
 
 		kept, err := s.copyNew(ctx)
 
-		for err != nil || kept {
-			if !redisx.Sleep(ctx, copyRetry) {
+		for failures := 0; err != nil || kept; {
+			if err != nil {
+				failures++
+			}
+
+			if !redisx.Sleep(ctx, copyRetry.Delay(failures)) {
 				return
 			}
 
@@ -40,6 +44,8 @@ func (s *Store) Run(ctx context.Context) {
 				kept, err = s.CopyAll(ctx)
 			}
 		}
+
+		s.allCopied.Store(true)
 	}
 }
 
@@ -96,12 +102,17 @@ func (s *Store) CopyAll(ctx context.Context) (kept bool, _ error) {
 		return kept, err
 	}
 
+	return false, s.noteCopied(ctx, began.Add(-clockMargin))
+}
+
+// noteCopied stores that every logout before a time has its lasting mark.
+func (s *Store) noteCopied(ctx context.Context, before time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 
-	err = raiseScript.Run(ctx, s.rdb, []string{copiedFamily.Key(s.keys)}, began.Add(-clockMargin).Unix()).Err()
+	err := raiseScript.Run(ctx, s.rdb, []string{copiedFamily.Key(s.keys)}, before.Unix()).Err()
 
-	return false, redisx.Wrap("note that logouts were copied", err)
+	return redisx.Wrap("note that logouts were copied", err)
 }
 
 // copy is CopyAll for some users. It removes the marks of erasures only if removes is set.

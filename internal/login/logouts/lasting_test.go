@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -57,6 +58,20 @@ func TestMarksOfTheLastReleaseAreCopiedAtTheStart(t *testing.T) {
 	rdb.Del(t.Context(), expiringKey)
 	rdb.Del(t.Context(), "shop:logouts1")
 	expectLogout(t, subscribed(t, rdb, new(true)), cutoff, false)
+}
+
+func TestOwnLogoutCausesNoScanAtTheNextStart(t *testing.T) {
+	rdb := redistest.Start(t).Client()
+	record(t, subscribed(t, rdb, new(true)), user, time.Now())
+
+	_, err := subscribed(t, rdb, new(true)).copyNew(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if strings.Contains(rdb.Info(t.Context(), "commandstats").Val(), "cmdstat_scan") {
+		t.Error("the node has scanned Redis")
+	}
 }
 
 func TestErasedIDStaysOnlyWhileTheLastReleaseRuns(t *testing.T) {

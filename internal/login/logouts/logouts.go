@@ -86,6 +86,7 @@ type Store struct {
 	subscriptions atomic.Int64 // how often this node has subscribed
 	refreshed     atomic.Int64 // the number of the last subscription after which Refresh succeeded
 	attempted     atomic.Bool  // a call of Refresh has returned
+	allCopied     atomic.Bool  // since the last Refresh, every expiring mark is known to have a lasting copy
 
 	mu       sync.Mutex                      // held while an entry of recent or backends is replaced
 	recent   recent.Map[string, auth.Logout] // by the hash of the user's ID
@@ -155,6 +156,11 @@ func (s *Store) Record(ctx context.Context, l Logout) (Logout, error) {
 
 	l.Cutoff = cutoff
 
+	// This logout needs no copy, so it must not make the nodes scan at their next start. A failure only costs that scan.
+	if !l.Erasure && s.allCopied.Load() && s.allNew(ctx) {
+		_ = s.noteCopied(ctx, now.Add(time.Second))
+	}
+
 	return l, nil
 }
 
@@ -201,11 +207,19 @@ func (s *Store) storeLasting(ctx context.Context, l Logout, now time.Time) (cuto
 }
 
 // Announce publishes a recorded logout on Channel.
-func (s *Store) Announce(ctx context.Context, l Logout) error {
+func (s *Store) Announce(ctx context.Context, l Logout) error { return s.publish(ctx, l.String()) }
+
+// Repaired is the message on Channel after a repair, which stores marks without announcing each one.
+const Repaired = "repaired"
+
+// AnnounceRepair publishes Repaired.
+func (s *Store) AnnounceRepair(ctx context.Context) error { return s.publish(ctx, Repaired) }
+
+func (s *Store) publish(ctx context.Context, message string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 
-	err := s.rdb.Publish(ctx, s.keys.Channel(Channel), l.String()).Err()
+	err := s.rdb.Publish(ctx, s.keys.Channel(Channel), message).Err()
 
 	return redisx.Wrap("announce a logout", err)
 }

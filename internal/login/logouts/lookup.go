@@ -49,6 +49,9 @@ func (s *Store) Remember(l Logout) {
 	}
 }
 
+// ExpectMarks makes the node look up marks, although it has heard of no logout.
+func (s *Store) ExpectMarks() { s.used.Store(true) }
+
 func (s *Store) rememberLocked(hash string, l auth.Logout) {
 	earlier, _ := s.recent.Get(hash)
 
@@ -106,6 +109,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 		return err
 	}
 
+	s.allCopied.Store(!hasExpiring)
 	if hasExpiring {
 		wakeup.Send(s.uncopied)
 	}

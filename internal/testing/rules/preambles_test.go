@@ -141,7 +141,7 @@ var channelsAndFormats = []string{
 		"| `cache:<namespace>:filled` | channel | the keys that have been loaded into the cache |\n" +
 		"| `herald:quiet` | channel | the IDs of users whose quiet hours have changed |\n" +
 		"| `herald:acks` | channel | hints for requests with `wait=ack`: who waits for a notification, and that it was acknowledged |\n" +
-		"| `herald:logout` | channel | the cutoff of a logout in Unix seconds, a space, and the user's ID; an erasure's cutoff has a `+` in front |\n" +
+		"| `herald:logout` | channel | the cutoff of a logout in Unix seconds, a space, and the user's ID; an erasure's cutoff has a `+` in front; or `repaired` after a repair |\n" +
 		"| `herald:revoked` | channel | sessions that have been revoked |\n" +
 		"| `herald-sub-<node>` | client name | the name of the node's subscriber connections in `CLIENT LIST` |",
 	"Each node subscribes either to `user:*:events` or to the channels of its own users, depending on its " +
