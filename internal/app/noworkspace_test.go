@@ -176,3 +176,29 @@ func TestUsersMuteWithoutAWorkspace(t *testing.T) {
 	response := b.Do("PUT", "/inbox/mutes?about=issue:1&workspace=", "", "Authorization: Bearer "+gatewaytest.UserToken("u"))
 	expectAnswer(t, response, 200, `"muted":true`)
 }
+
+func TestRemovalCanBeRepeatedAfterAWorkspaceHasTakenItsName(t *testing.T) {
+	t.Parallel()
+
+	for name, r := range removals {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := itemsBackend{t, apptest.Start(t)}
+
+			r.createIn(b, "")
+			r.send(b, 200, "", "")
+
+			r.createIn(b, "acme")
+			r.send(b, 200, "", "")
+		})
+	}
+}
+
+func TestMuteWithoutItsWorkspaceWaitsForTheReplicas(t *testing.T) {
+	t.Parallel()
+	url := "REDIS_URL=" + redistest.Start(t).URL()
+	mute := removals["mute"]
+
+	mute.createIn(itemsBackend{t, apptest.Start(t, url)}, "acme")
+	mute.send(itemsBackend{t, apptest.Start(t, url, "HERALD_WAIT_REPLICAS=5")}, 503, "unconfirmed", "")
+}

@@ -30,7 +30,7 @@ func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
 		if !s.Broker.WaitsForReplicas() {
 			return err
 		}
-		if err != nil && translate(err).status != fiber.StatusNotFound && (r.gone == nil || !r.gone(c, err)) {
+		if err != nil && !reportsState(err) && (r.gone == nil || !r.gone(c, err)) {
 			return err
 		}
 		for _, slots := range s.touched(c, r) {
@@ -41,6 +41,13 @@ func (s *Server) confirmed(r route, handle fiber.Handler) fiber.Handler {
 		}
 		return err
 	}
+}
+
+// reportsState reports whether an error says that something is gone, or that a mute was applied without its workspace.
+func reportsState(err error) bool {
+	p := translate(err)
+
+	return p.status == fiber.StatusNotFound || p.code == "workspace_required"
 }
 
 func waitsForReplicas(r route) bool {

@@ -225,7 +225,7 @@ func (a liveAPI) checkRemoval(ctx context.Context, thing notify.Thing) error {
 		return err
 	}
 
-	if !elsewhere {
+	if !found && !elsewhere {
 		own, other, err := a.resources.Workspaces(ctx, thing)
 		if own || !other {
 			return err

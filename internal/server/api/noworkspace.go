@@ -78,11 +78,14 @@ func checkWorkspace(ctx context.Context, store *resources.Store, resource notify
 	case omits && !own:
 		return nil, workspaceRequired("only notifications in workspaces have this about, " + outcome)
 	case omits:
-		return []string{"nothing matches without a workspace, but notifications in a workspace have this about: add the parameter workspace"}, nil
+		return []string{perhapsInWorkspace}, nil
 	}
 
 	return []string{wrongWorkspace}, nil
 }
+
+const perhapsInWorkspace = "nothing matches without a workspace, but notifications in a workspace have this about: " +
+	"add workspace if you meant those, and otherwise noWorkspace=true"
 
 const wrongWorkspace = "nothing matches in this workspace, but notifications in another workspace, or without one, have this about: " +
 	"check that workspace is the same as when you published it"

@@ -156,9 +156,11 @@ func (a scheduleAPI) cancelKey(r module.Request, userID string) (any, error) {
 
 // checkCancellation fails if a cancellation without a workspace was meant for a workspace.
 func (a scheduleAPI) checkCancellation(ctx context.Context, userID, key string, found bool) error {
-	elsewhere, err := a.scheduler.HasKeyInWorkspace(ctx, userID, key)
-	if !elsewhere {
-		return err
+	if !found {
+		elsewhere, err := a.scheduler.HasKeyInWorkspace(ctx, userID, key)
+		if !elsewhere {
+			return err
+		}
 	}
 
 	removal := resources.Removal{Target: "cancel\n" + userID + "\n" + key, Found: found}
