@@ -12,6 +12,7 @@ import (
 
 	"herald/auth"
 	"herald/internal/redis/redisx"
+	"herald/internal/server/api"
 	"herald/internal/server/api/audit"
 	"herald/internal/server/api/module"
 	"herald/limiter"
@@ -124,15 +125,24 @@ func (s *Server) handle(m module.Route, r module.Request) (any, error) {
 	return body, err
 }
 
-// auditSupport logs an audit line if support staff, and not a backend, have read an inbox.
+// auditSupport logs an audit line if support staff, and not a backend, have read an inbox. `gateway tail` reads it
+// several times a second, so a repeated read gets no line for a minute or two.
 func (s *Server) auditSupport(c *fiber.Ctx) error {
+	by := principal(c)
+
 	err := c.Next()
-	if err != nil || principal(c).Require(auth.ScopePublish) == nil {
+	if err != nil || by.Require(auth.ScopePublish) == nil {
 		return err
 	}
 
 	userID, _ := userParam(c) // the handler has checked it
-	audit.Entry{Action: "inbox", By: principal(c), Users: []string{userID}}.Log(s.o.Log)
+	read := [2]string{api.ClientName(by), userID}
+
+	_, isRepeated := s.auditedReads.Get(read)
+	if !isRepeated {
+		s.auditedReads.Set(read, true)
+		audit.Entry{Action: "inbox", By: by, Users: []string{userID}}.Log(s.o.Log)
+	}
 
 	return nil
 }

@@ -27,7 +27,7 @@ func (s *Server) routes() error {
 		on("POST /notify/batch", publish, s.notifyBatch),
 		on("GET /users/:user/inbox", readsInbox, s.auditSupport, forBackend(s.showInbox)),
 		on("DELETE /users/:user/inbox", publish, forBackend(s.recallWorkspace)).reading("workspace").advising(inboxAdvice),
-		on("GET /users/:user/inbox/counts", readsInbox, forBackend(s.showCounts)),
+		on("GET /users/:user/inbox/counts", readsInbox, s.auditSupport, forBackend(s.showCounts)),
 		on("POST /users/:user/inbox/read", publish, backendChange(s.markRead)).advising(readAdvice).confirming(),
 		on("POST /users/:user/inbox/state", publish, backendChange(s.mark)).confirming(),
 		on("GET /users/:user/notifications/:id", publish, s.showNotification),

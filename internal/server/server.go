@@ -149,6 +149,8 @@ type Server struct {
 	// of a chunked body that is too large, before it calls the error handler.
 	backendBodies recent.Map[*fasthttp.RequestHeader, bool]
 
+	auditedReads recent.Map[[2]string, bool] // by the reader's name and the user's ID
+
 	leaving atomic.Bool // BeginDrain was called
 }
 
@@ -169,7 +171,8 @@ func New(d Deps, o Options) (*Server, error) {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	s := &Server{
 		Deps: d, o: o, features: append(slices.Clip(d.Modules), api.Erasure(d.Broker, d.Modules, d.LogOutErased)), started: time.Now(), cookieRefusals: newCookieRefusals(),
-		late: make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
+		auditedReads: recent.Map[[2]string, bool]{Life: time.Minute, Most: 10_000},
+		late:         make(chan struct{}, maxLate), returns: limiter.NewLocal(d.Connects.Limit()), own: limiter.NewLocal(o.UserRequests),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.wrongKeys = &wrongKeys{ctx: s.ctx, log: o.Log}

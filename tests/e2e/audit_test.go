@@ -32,7 +32,9 @@ func TestAuditLinesNameEachActionAndNoAddress(t *testing.T) {
 	}
 
 	g.Backend("GET", "/users/ana/inbox", "")
-	g.Do("GET", "/users/ana/inbox", "", "Authorization: Bearer "+supportKey)
+	for _, path := range []string{"/users/ana/inbox", "/users/ana/inbox", "/users/bo/inbox/counts"} {
+		g.Do("GET", path, "", "Authorization: Bearer "+supportKey)
+	}
 
 	g.Backend("DELETE", "/users/ana", "")
 	eventually(t, "the last line", func() bool { return strings.Contains(g.Log(), `"action":"erase"`) })
@@ -45,8 +47,10 @@ func TestAuditLinesNameEachActionAndNoAddress(t *testing.T) {
 	if want := strings.Fields("search timeline export resend resubscribe search timeline erase"); !slices.Equal(got, want) {
 		t.Errorf("the actions are %v, want %v", got, want)
 	}
-	if !strings.Contains(g.Log(), `"action":"inbox","key":"maria","user":"ana"`) {
-		t.Errorf("the log does not say who has read the inbox:\n%s", g.Log())
+	for _, userID := range []string{"ana", "bo"} {
+		if strings.Count(g.Log(), `"action":"inbox","key":"maria","user":"`+userID+`"`) != 1 {
+			t.Errorf("the log does not say once who has read the inbox of %s:\n%s", userID, g.Log())
+		}
 	}
 	if strings.Contains(g.Log(), "@example.com") {
 		t.Errorf("the log has an address:\n%s", g.Log())
