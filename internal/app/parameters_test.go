@@ -121,6 +121,7 @@ func TestRequestWithAMisplacedParameterChangesNothing(t *testing.T) {
 
 	b.want(400, "HERALD_IGNORED_PARAMETERS", "POST", "/notify?dry_run=1", `{"userId":"u","message":1}`)
 	b.want(400, "workspace in the query", "POST", "/notify?workspace=acme", `{"userId":"u","message":1}`)
+	b.want(400, "timeout needs wait=ack", "POST", "/notify?timeout=5", `{"userId":"u","message":1}`)
 	b.want(200, `"unread":0`, "GET", "/users/u/inbox/counts?dry_run=1", "")
 
 	b.want(400, "/preferences/workspaces/", "PATCH", "/users/u/preferences?workspace=acme", `{"muted":["ads"]}`)
@@ -314,5 +315,16 @@ func TestLiveVersionIsStoredAsANumber(t *testing.T) {
 
 	for _, version := range []string{"3.5", "-1", "-1.0", "9007199254740993", "9007199254740993.0", "1e400", "true"} {
 		b.want(400, "version must be an integer", "POST", "/live", update(version))
+	}
+}
+
+func TestHeraldsOwnParametersCannotBeIgnored(t *testing.T) {
+	t.Parallel()
+
+	for _, name := range []string{"workspace", "ref", "noWorkspace", "utm_*"} {
+		_, err := apptest.Build(t, nil, "HERALD_IGNORED_PARAMETERS=edge-id,"+name)
+		if err == nil || !strings.Contains(err.Error(), "HERALD_IGNORED_PARAMETERS") {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -60,7 +60,7 @@ func (r route) isBackendWrite() bool {
 // routeMethods are the methods that a route may have, in the order of the Allow header.
 var routeMethods = []string{"GET", "POST", "PUT", "PATCH", "DELETE"}
 
-// mount registers routes. It fails if one is malformed, has no guard or is there twice.
+// mount registers routes. It fails if one is malformed, has no guard, is there twice or reads an ignored parameter.
 func (s *Server) mount(all []route) error {
 	var paths []string
 	byPath := map[string]map[string]route{}
@@ -76,6 +76,11 @@ func (s *Server) mount(all []route) error {
 			return fmt.Errorf("route %q has no guard", r.Pattern)
 		case twice:
 			return fmt.Errorf("route %q appears twice", r.Pattern)
+		}
+		for _, name := range r.Parameters {
+			if slices.Contains(s.o.IgnoredParameters, name) {
+				return fmt.Errorf("HERALD_IGNORED_PARAMETERS must not list %s: %s reads it, so ignoring it elsewhere could change too much", name, r.Pattern)
+			}
 		}
 		byPath[r.path()][r.method()] = r
 

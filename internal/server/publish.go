@@ -166,6 +166,8 @@ func (s *Server) published(c *fiber.Ctx, out publishing.Outcome, err error) erro
 func ackWait(c *fiber.Ctx) (time.Duration, error) {
 	wait, timeout := queryValues(c, "wait"), queryValues(c, "timeout")
 	switch {
+	case len(wait) == 0 && len(timeout) > 0:
+		return 0, &notify.FieldError{Field: "timeout", Problem: "needs wait=ack"}
 	case len(wait) == 0:
 		return 0, nil
 	case wait[0] != "ack":
