@@ -18,7 +18,7 @@ import (
 // entry sends again, unless a later one has taken over.
 
 // holdTime is for how long later entries rely on one that has a place in a queue, a digest or quiet hours. Then another
-// takes a place too, because a node of release 0.13.0 drops the entry of a replaced notification without a trace.
+// takes a place too, so that a lost entry cannot keep a repeating alert silent for good.
 const holdTime = 10 * time.Minute
 
 // The entry of the newest notification relies on no other for good. But after maxOthers entries have come to a place, it

@@ -6,7 +6,7 @@ import (
 )
 
 // switchChange holds an email switch's old and new value, where nil means unset. The third element is not nil if the
-// user had set the old value. Release 0.13.0 ignores it.
+// user had set the old value.
 type switchChange [3]*bool
 
 // MarshalJSON leaves out an empty third element.

@@ -41,7 +41,7 @@ type Document struct {
 	spared      []exemption // release 0.9.0 drops it, so that their values count as chosen
 
 	// userEntries has the sorted names of the entries that the user has set (authorship.go). Copies of the document
-	// share it. Release 0.13.0 drops it.
+	// share it.
 	userEntries []string
 
 	// Whether the last patch has named these fields. A replacement keeps those that it leaves out.

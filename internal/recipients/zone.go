@@ -12,7 +12,7 @@ import (
 
 // Quiet hours without a zone use the user's zone. The publish script cannot look that up, so the user's record has a
 // copy of it. A write of the preferences or of the contact's zone renews the copy. So does each read for a fallback,
-// and the daily cleanup, because release 0.13.0 drops the copy, and the zone may come from the app's backend.
+// and the daily cleanup, because records of release 0.13.0 have no copy, and the zone may come from the app's backend.
 
 var errNoZone = &notify.FieldError{
 	Field:   "quietHours.timezone",

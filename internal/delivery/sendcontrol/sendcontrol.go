@@ -209,7 +209,7 @@ func (s *Store) SetPaused(ctx context.Context, paused bool) error {
 	return s.storePause(ctx, "")
 }
 
-// PauseAfterRestore begins a pause that also holds webhooks. Release 0.13.0 takes it for an ordinary pause.
+// PauseAfterRestore begins a pause that also holds webhooks.
 func (s *Store) PauseAfterRestore(ctx context.Context) error {
 	return s.storePause(ctx, restoredPause+strconv.FormatInt(time.Now().UnixMilli(), 10))
 }

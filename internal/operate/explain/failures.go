@@ -29,8 +29,7 @@ import (
 
 // Limit: The list of failures does not count people. Each device, and each notification of a digest, has its own
 // entry, with its last failure. Of webhooks, only notification.unacked is listed. Addresses are masked there, but a
-// user id that is an address is not. A node of release 0.13.0 does not erase a user from suppressedList and resentList,
-// whose entries then stay for the retention.
+// user id that is an address is not.
 
 // failuresKey: zset with all scores 0; a channel's last failuresKept failures, each as its cursor, a tab and its JSON.
 // Lives for the retention after the last one.

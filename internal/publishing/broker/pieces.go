@@ -14,7 +14,7 @@ import (
 // after the reply to the one before, and stops at the first piece that fails.
 //
 // The pieces share the request's idempotency record, and each appends its results (many.lua). A retry gets those results
-// as a replay, and continues behind them. Release 0.13.0 rejects a record with too few results, and responds with 503.
+// as a replay, and continues behind them.
 
 // maxCommands is the limit for the estimated commands in one run of a script.
 const maxCommands = 3000
