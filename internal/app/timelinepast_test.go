@@ -291,6 +291,8 @@ func TestWhatLeavesADigestBeforeItsRetryWasNotSent(t *testing.T) {
 	v := visitor{t, apptest.Start(t, append(hookSettings(t, hook), "REDIS_URL="+server.URL())...), "ana"}
 	const digest = `"userId":"$","fallback":{"after":1,"digest":"10m","via":["webhook"]}`
 	kept, recalled := v.send(digest), v.send(digest)
+	v.reads(kept, "It is in a digest")
+	v.reads(recalled, "It is in a digest")
 	gatewaytest.AwaitNotDue(t, v.g, 1)
 	gatewaytest.SetClock(t, v.g, clock, 11*time.Minute)
 	v.reads(kept, "webhook=pending", "responded with 500")

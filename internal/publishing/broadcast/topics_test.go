@@ -113,8 +113,8 @@ func TestEditAndRecallReachEveryCopy_Race(t *testing.T) {
 		}
 		n.has("bo")
 		n.ok("DELETE", "/broadcasts/"+id, "")
-		for _, request := range [][2]string{{"PATCH", id}, {"GET", "due"}, {"DELETE", strings.Repeat("0", len(id))}} {
-			if a := n.Backend(request[0], "/broadcasts/"+request[1], `{"message":1}`); a.Status != 404 {
+		for _, request := range [][3]string{{"PATCH", id, `{"message":1}`}, {"GET", "due"}, {"DELETE", strings.Repeat("0", len(id))}} {
+			if a := n.Backend(request[0], "/broadcasts/"+request[1], request[2]); a.Status != 404 {
 				t.Errorf("%v got %d", request, a.Status)
 			}
 		}
