@@ -31,6 +31,7 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Stop reading `q` from search results", excuses: searchQueryField},
 	{release: "0.14.0", step: "Reconnect when your app rejects a cookie"},
 	{release: "0.14.0", step: `Replace your "who am I" route`},
+	{release: "0.14.0", step: "Stop expecting a `Topic` on every Web Push", excuses: ` > push message > headers > Topic is missing`},
 }
 
 // searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.

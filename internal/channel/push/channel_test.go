@@ -1,6 +1,7 @@
 package push
 
 import (
+	"encoding/json"
 	"net/http"
 	"strconv"
 	"testing"
@@ -21,7 +22,9 @@ func TestChannel(t *testing.T) {
 			return channeltest.Receiver{
 				Got: func() (list []channeltest.Received) {
 					for _, m := range b.Messages() {
-						list = append(list, channeltest.Received{Key: m.Header.Get("Topic"), Body: m.Payload})
+						var payload struct{ Notification struct{ Tag string } }
+						_ = json.Unmarshal([]byte(m.Payload), &payload) // the test notices a missing tag
+						list = append(list, channeltest.Received{Key: payload.Notification.Tag, Body: m.Payload})
 					}
 					return list
 				},

@@ -178,12 +178,14 @@ func (n Notification) tag() string {
 	return ""
 }
 
-// topic is the same for a push service's queue. Apple decodes it, so characters of base64url are not
-// enough.
+// topic names what the message replaces in a push service's queue, or is "". Only a message with a collapse key has one,
+// because Google keeps just four topics for a device that is offline, and Mozilla sorts by topic. Apple decodes it, so
+// characters of base64url are not enough.
 func (n Notification) topic() string {
-	if n.CollapseKey == "" && n.ID != 0 {
-		return digest("\x00" + n.tag())
+	if n.CollapseKey == "" || n.summary != nil {
+		return ""
 	}
+
 	return n.tag()
 }
 

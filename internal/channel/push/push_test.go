@@ -94,7 +94,7 @@ func TestEachBrowserOfTheUserGetsTheMessage(t *testing.T) {
 		if len(m) != 1 || m[0].Payload != want || m[0].Key != key.Public || m[0].Subject != "mailto:ops@example.com" {
 			t.Fatalf("%+v", m)
 		}
-		if h := m[0].Header; h.Get("TTL") != "3600" || h.Get("Urgency") != "high" || len(h.Get("Topic")) != 32 {
+		if h := m[0].Header; h.Get("TTL") != "3600" || h.Get("Urgency") != "high" || h.Get("Topic") != "" {
 			t.Errorf("header %v", h)
 		}
 	}

@@ -28,7 +28,7 @@ import (
 //   - 406, 408, 425, 429, 5xx, none within 10 s, WNS's channelthrottled, Apple's IdleTimeout: retried after
 //     Retry-After (at most six hours), or 1 to 15 minutes
 //   - 401, 403: final, but doubtful in a run
-//   - any other failure, WNS's dropped: final
+//   - any other failure, WNS's dropped, a 500 that Google calls permanent: final
 //
 // A digest for several busy browsers is retried after the longest of their delays.
 //
@@ -42,7 +42,7 @@ import (
 //   - data in the body: id, kind, workspace, broadcast, group and push.data; for a digest, digest with window,
 //     count, first and last
 //   - TTL, Urgency: the remaining ttl, from 1 s to 28 days and by default one day; the notification's urgency
-//   - Topic: a hash of the collapseKey or group with its workspace, or of the digest or the id
+//   - Topic: a hash of the collapseKey or group with its workspace; other messages and digests have none
 //   - VAPID token: one per service and six hours, shared by all nodes
 
 // Notification is what to send. Only Message is required.
@@ -214,11 +214,14 @@ func urgency(u notify.Urgency) webpush.Urgency {
 }
 
 // resultOf reads a push service's response. WNS throttles with 406, and can report in a header that it
-// has dropped a message. Apple reports a connection's timeout as a reason.
+// has dropped a message. Apple reports a connection's timeout as a reason. Google says in the text of a 500 whether to
+// retry.
 func resultOf(resp *http.Response, reason string) Result {
 	switch status, wns := resp.StatusCode, resp.Header.Get("X-WNS-Status"); {
 	case status == http.StatusNotFound, status == http.StatusGone:
 		return Gone
+	case status == http.StatusInternalServerError && strings.HasPrefix(reason, "permanent internal error"):
+		return Refused
 	case status == http.StatusNotAcceptable, status == http.StatusRequestTimeout, status == http.StatusTooEarly,
 		status == http.StatusTooManyRequests, status >= 500, wns == "channelthrottled", strings.Contains(reason, `"IdleTimeout"`):
 		return Retry

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/delivery"
 	"herald/internal/notify"
 	"herald/internal/testing/await"
 	"herald/internal/testing/pushtest"
@@ -49,13 +50,47 @@ func TestEveryServiceTakesEveryMessage(t *testing.T) {
 	}
 }
 
-func TestTopicsDifferUnlessOneReplacesTheOther(t *testing.T) {
-	topics := map[string]bool{}
-	for _, n := range []Notification{{ID: 7}, {ID: 7}, {ID: 8}, {ID: 9, CollapseKey: "7"}, {ID: 10, CollapseKey: "7"}} {
-		topics[n.topic()] = true
+func TestOnlyAPushThatReplacesAnotherHasATopic(t *testing.T) {
+	s, b := newSender(t, newRedis(t), Options{}), pushtest.Start(t).Subscribe()
+	subscribe(t, s, "42", b)
+
+	digest := order.summarize(&delivery.Digest{Window: 5, Count: 1})
+	for _, n := range []Notification{order, digest} {
+		send(t, s, "42", n)
 	}
-	if len(topics) != 3 {
-		t.Errorf("%v", topics)
+	for i, key := range []string{"7", "7", "8"} {
+		send(t, s, "42", Notification{ID: notify.ID(20 + i), Message: order.Message, CollapseKey: key})
+	}
+
+	var topics []string
+	for _, m := range b.Messages() {
+		topics = append(topics, m.Header.Get("Topic"))
+	}
+
+	if len(topics) != 5 || topics[0] != "" || topics[1] != "" || len(topics[2]) != 32 || topics[2] != topics[3] || topics[3] == topics[4] {
+		t.Errorf("the topics are %q", topics)
+	}
+}
+
+func TestAnErrorThatGoogleCallsPermanentIsNotRetried(t *testing.T) {
+	s, b := newSender(t, newRedis(t), Options{}), pushtest.Start(t).Subscribe()
+	subscribe(t, s, "42", b)
+
+	for text, want := range map[string]Result{
+		"permanent internal error encountered, do not retry the request.\n":                   Refused,
+		"transient internal error encountered, retry the request with exponential backoff.\n": Retry,
+	} {
+		b.Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, text, http.StatusInternalServerError) })
+
+		outcomes := send(t, s, "42", order)
+		if len(outcomes) != 1 || outcomes[0].Result != want {
+			t.Errorf("%q: %+v", text, outcomes)
+		}
+	}
+
+	b.Answer(nil)
+	if outcomes := send(t, s, "42", order); len(outcomes) != 1 || outcomes[0].Result != Delivered {
+		t.Errorf("the subscription has not stayed: %+v", outcomes)
 	}
 }
 
