@@ -41,6 +41,8 @@ COPY --from=build /empty/ /
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /gateway /gateway
+# Makes the gateway count as public, as if HERALD_LISTEN were set. That setting itself would expose the demo.
+ENV container=oci
 # A number: without a passwd file the runtime could not see that the user is not root.
 USER 65532:65532
 EXPOSE 3000

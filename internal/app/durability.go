@@ -9,10 +9,12 @@ import (
 	"herald/internal/redis/redisinfo"
 )
 
-// needsDurability reports whether the gateway refuses to start on a Redis that will lose data. The gateway configures
-// the Redis of HERALD_DATA itself.
+// needsDurability reports whether other machines may reach the gateway only if its Redis keeps its data. The gateway
+// configures the Redis of HERALD_DATA itself.
 func (c *Config) needsDurability() bool {
-	return c.public != "" && c.Data == "" && (c.Strict || !c.isSet("strict"))
+	isReachable := c.public != "" || c.listensEverywhere
+
+	return isReachable && c.Data == "" && (c.Strict || !c.isSet("strict"))
 }
 
 // refuseEmbedded fails if a public gateway would keep its data only in its own memory. The error must not mention the
@@ -26,8 +28,8 @@ func (c *Config) refuseEmbedded() error {
 		"set REDIS_URL=redis://host:port, or HERALD_DATA to a directory, or HERALD_STRICT=off if the data may be lost", c.public)
 }
 
-// checkDurability fails if the node must not start on its Redis. Whatever cannot be found out never stops the start,
-// and the sampler logs the same problems as warnings.
+// checkDurability fails if the node must not start on its Redis, or moves its listener to loopback. Whatever cannot be
+// found out never stops the start, and the sampler logs the same problems as warnings.
 func (g *Gateway) checkDurability() error {
 	cfg := g.cfg
 	if g.o.visiting || cfg.embedded || (!cfg.Strict && !cfg.needsDurability()) {
@@ -46,28 +48,63 @@ func (g *Gateway) checkDurability() error {
 		}
 	}
 
-	g.notePassed(context.Background(), report)
+	risks := strings.Join(g.unacceptedRisks(report), "\n")
+	const otherwise = "If the data may be lost, set HERALD_STRICT=off instead"
 
-	// A server that refuses CONFIG is probably managed, and its provider may keep the data in ways that INFO does not show.
-	risks := report.Risks()
-	if len(risks) == 0 || !cfg.needsDurability() || slices.Contains(report.Refused, "CONFIG GET") {
+	switch {
+	case risks == "":
+		g.notePassed(context.Background(), report)
 		return nil
+	case cfg.public != "":
+		return fmt.Errorf("%s suggests a public gateway, so it does not start on a Redis that will lose data.\n%s\n%s", cfg.public, risks, otherwise)
+	case cfg.Variable("container") != "": // our images set it; their health check would hide a listener that nobody can reach
+		return fmt.Errorf("a gateway in a container counts as public, so it does not start on a Redis that will lose data.\n%s\n%s", risks, otherwise)
+	default:
+		g.log.Warn("only this machine can reach the gateway, because its Redis will lose data; correct that, and restart the gateway",
+			"problem", risks+" "+otherwise)
+
+		return g.listenOnLoopback()
 	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-
-	notes, err := g.commands.Exists(ctx, redisinfo.PassedFamily.Key(g.keys)).Result()
-	if err != nil || notes > 0 {
-		return nil
-	}
-
-	return fmt.Errorf("%s suggests a public gateway, so it does not start on a Redis that will lose data.\n%s\n"+
-		"If the data may be lost, set HERALD_STRICT=off instead", cfg.public, strings.Join(risks, "\n"))
 }
 
-// notePassed lets later nodes start on this Redis, even while its replica is down. The sampler calls it with every
-// report, so the note is also stored if Redis was down or read-only at the start, or has lost the note since.
+// unacceptedRisks returns the reasons why other machines must not reach the gateway.
+func (g *Gateway) unacceptedRisks(report redisinfo.Report) []string {
+	if !g.cfg.needsDurability() || len(report.Risks(redisinfo.Full)) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 2*max(settleTimeout, g.budget))
+	defer cancel()
+
+	g.conditions = g.readConditions(ctx)
+	if g.conditions == redisinfo.Lenient && (g.cfg.public == "" || slices.Contains(report.Refused, "CONFIG GET")) {
+		return nil
+	}
+
+	passed, err := redisinfo.Passed(ctx, g.commands, g.keys)
+	if err != nil || passed >= g.conditions {
+		return nil
+	}
+
+	return report.Risks(g.conditions)
+}
+
+// readConditions returns the conditions that apply to the deployment. In doubt, those are the lenient ones.
+func (g *Gateway) readConditions(ctx context.Context) redisinfo.Conditions {
+	// Another node may be creating the deployment. It writes the note before the record, so read them in reverse order.
+	record, err := g.cfg.RetentionStore(g.commands).Load(ctx)
+	isEmpty := err == nil && record.IsNew
+
+	notes := g.commands.Exists(ctx, redisinfo.CreatedFamily.Key(g.keys)).Val()
+	if isEmpty || notes > 0 {
+		return redisinfo.Full
+	}
+
+	return redisinfo.Lenient
+}
+
+// notePassed lets later nodes start on this Redis, even if its settings get worse. The sampler calls it with every
+// report, so the notes are also stored if Redis was down or read-only at the start, or has lost them since.
 func (g *Gateway) notePassed(ctx context.Context, report redisinfo.Report) {
 	if !g.cfg.needsDurability() {
 		return
@@ -76,5 +113,9 @@ func (g *Gateway) notePassed(ctx context.Context, report redisinfo.Report) {
 	ctx, cancel := context.WithTimeout(unblocked(ctx), max(settleTimeout, g.budget))
 	defer cancel()
 
-	_ = redisinfo.NotePassed(ctx, g.commands, g.keys, report) // the next sample tries again
+	// After an error, the next sample tries again.
+	if g.conditions == redisinfo.Full {
+		_ = redisinfo.NoteCreated(ctx, g.commands, g.keys)
+	}
+	_ = redisinfo.NotePassed(ctx, g.commands, g.keys, report)
 }

@@ -1,12 +1,16 @@
 package app_test
 
 import (
+	"log/slog"
+	"net"
+	"slices"
 	"strings"
 	"testing"
 
 	"herald/internal/app"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
+	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/redistest"
 )
@@ -148,10 +152,38 @@ func TestAPublicGatewayRefusesTheEmbeddedRedis(t *testing.T) {
 	}
 }
 
-func TestAPublicGatewayRestartsWhileTheReplicaIsDown(t *testing.T) {
+// storeOlderDeployment leaves what any gateway of 0.14.0 has stored in its Redis.
+func storeOlderDeployment(t *testing.T, server *redistest.Server) {
+	t.Helper()
+
+	runOnRedis(t, server, "SET", "herald:retention:policy", `{"v":1,"retention":{"value":2592000000,"at":1},"length":{"value":0,"at":0}}`)
+}
+
+func TestAReplicaIsNoPersistenceForANewDeployment(t *testing.T) {
+	t.Parallel()
+
+	primary, _ := redistest.StartReplicated(t, 1)
+	expectRefusal(t, startError(t, primary.URL(), publicGateway), "CONFIG SET appendonly yes", "every primary and replica")
+
+	// The deployment stays new after it has stored data, and after a node of 0.14.0 has accepted the replica.
+	expectStart(t, primary.URL())
+	expectStart(t, primary.URL(), publicGateway, "HERALD_STRICT=off")
+	runOnRedis(t, primary, "SET", passedKey, "1")
+	expectRefusal(t, startError(t, primary.URL(), publicGateway), "appendonly")
+
+	runOnRedis(t, primary, "CONFIG", "SET", "appendonly", "yes")
+	expectStart(t, primary.URL(), publicGateway)
+
+	runOnRedis(t, primary, "CONFIG", "SET", "appendonly", "no")
+	expectStart(t, primary.URL(), publicGateway)
+}
+
+func TestAnOlderDeploymentThatHasOnlyAReplicaRestarts(t *testing.T) {
 	t.Parallel()
 
 	primary, replicas := redistest.StartReplicated(t, 1)
+	storeOlderDeployment(t, primary)
+	expectStart(t, primary.URL())
 	expectStart(t, primary.URL(), publicGateway)
 
 	replicas[0].Kill()
@@ -177,25 +209,122 @@ func TestOnlyAnExplicitStrictRefusesEvictionAfterAPass(t *testing.T) {
 	expectRefusal(t, startError(t, server.URL(), "HERALD_STRICT=on"), "allkeys-lru")
 }
 
-func TestARedisThatCannotBeJudgedDoesNotStopTheStart(t *testing.T) {
+func TestARedisThatHidesItsSettingsIsJudgedByWhatItShows(t *testing.T) {
 	t.Parallel()
 
-	for name, args := range map[string][]string{
-		"CONFIG is renamed":   {"--rename-command", "CONFIG", "hidden"},
-		"CONFIG is forbidden": {"--user", "default", "on", "nopass", "~*", "&*", "+@all", "-config"},
-		"INFO is forbidden":   {"--user", "default", "on", "nopass", "~*", "&*", "+@all", "-info"},
+	managed := []string{"--rename-command", "CONFIG", "hidden"}
+	withoutConfig := []string{"--user", "default", "on", "nopass", "~*", "&*", "+@all", "-config"}
+	withoutInfo := []string{"--user", "default", "on", "nopass", "~*", "&*", "+@all", "-info"}
+	appendOnly := []string{"--appendonly", "yes"}
+
+	for name, c := range map[string]struct {
+		redis      []string
+		hidesLimit bool
+		remedy     string // empty if a new deployment starts
+	}{
+		"managed":                       {redis: managed},
+		"managed and evicting":          {redis: slices.Concat(managed, evictingRedis), remedy: "provider's settings"},
+		"no CONFIG permission":          {redis: withoutConfig, remedy: "appendonly"},
+		"no CONFIG permission, durable": {redis: slices.Concat(withoutConfig, appendOnly)},
+		"no CONFIG permission, evicts":  {redis: slices.Concat(withoutConfig, appendOnly, evictingRedis), remedy: "noeviction"},
+		"no INFO permission":            {redis: slices.Concat(withoutInfo, evictingRedis)},
+		"hidden limit":                  {redis: appendOnly, hidesLimit: true},
+		"hidden limit, evicts":          {redis: slices.Concat(appendOnly, evictingRedis), hidesLimit: true, remedy: "noeviction"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			server := redistest.StartAlone(t, append(args, evictingRedis...)...)
-			expectStart(t, server.URL(), publicGateway)
+			server := redistest.StartAlone(t, c.redis...)
+			proxy := faultproxy.Start(t, server.Addr)
+			if c.hidesLimit {
+				proxy.Rename("\nmaxmemory:", "\nunrelated:")
+			}
+			url := "redis://" + proxy.Addr
 
-			if server.Client().Exists(t.Context(), passedKey).Val() != 0 {
-				t.Error("the server counts as having passed")
+			if c.remedy == "" {
+				expectStart(t, url, publicGateway)
+				return
+			}
+
+			expectRefusal(t, startError(t, url, publicGateway), c.remedy)
+
+			storeOlderDeployment(t, server)
+			expectStart(t, url, publicGateway)
+		})
+	}
+}
+
+func TestWithoutAnAddressAGatewayThatWillForgetListensOnLoopbackOnly(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		redis, settings []string
+		prepare         func(*testing.T, *redistest.Server)
+		loopbackOnly    bool
+	}{
+		"no persistence":    {loopbackOnly: true},
+		"evicting":          {redis: append([]string{"--appendonly", "yes"}, evictingRedis...), loopbackOnly: true},
+		"a second start":    {prepare: func(t *testing.T, s *redistest.Server) { expectStart(t, s.URL()) }, loopbackOnly: true},
+		"durable":           {redis: []string{"--appendonly", "yes"}},
+		"may lose data":     {settings: []string{"HERALD_STRICT=off"}},
+		"older deployment":  {prepare: storeOlderDeployment},
+		"Redis is down":     {prepare: func(_ *testing.T, s *redistest.Server) { s.Kill() }},
+		"older, containers": {prepare: storeOlderDeployment, settings: []string{"container=oci"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			server := redistest.StartAlone(t, c.redis...)
+			if c.prepare != nil {
+				c.prepare(t, server)
+			}
+
+			g, log, err := buildWithoutAddress(t, server, c.settings...)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			addresses := g.Addrs()
+			if len(addresses) != 1 || addresses[0].(*net.TCPAddr).IP.IsLoopback() != c.loopbackOnly {
+				t.Errorf("the gateway listens on %v", addresses)
+			}
+			if c.loopbackOnly {
+				expectRefusal(t, log, "only this machine", "CONFIG SET", "HERALD_STRICT=off")
 			}
 		})
 	}
+}
+
+// Nobody could reach a container's loopback address, although its health check would pass.
+func TestInAContainerAGatewayThatWillForgetDoesNotStart(t *testing.T) {
+	t.Parallel()
+
+	_, _, err := buildWithoutAddress(t, redistest.StartAlone(t), "container=oci")
+	if err == nil {
+		t.Fatal("the gateway starts")
+	}
+
+	expectRefusal(t, err.Error(), "container", "CONFIG SET appendonly yes", "HERALD_STRICT=off")
+}
+
+// buildWithoutAddress builds a gateway that has no HERALD_LISTEN, and returns what it has logged.
+func buildWithoutAddress(t *testing.T, server *redistest.Server, settings ...string) (*app.Gateway, string, error) {
+	t.Helper()
+
+	cfg, err := app.Parse(nil, append([]string{"REDIS_URL=" + server.URL(), "HERALD_ADMIN_LISTEN=off", "HERALD_REDIS_TIMEOUT=5s"}, settings...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg.UseAnyPort()
+
+	var log strings.Builder
+
+	g, err := app.New(cfg, app.Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if err == nil {
+		t.Cleanup(g.Close)
+	}
+
+	return g, log.String(), err
 }
 
 func TestAReplicaInRedisURLDoesNotStopTheStart(t *testing.T) {
@@ -316,6 +445,7 @@ func TestIntegrationAPublicGatewayRestartsAfterAFailoverToTheOnlyReplica(t *test
 	t.Parallel()
 
 	sentinels := redistest.StartSentinels(t, 1)
+	storeOlderDeployment(t, sentinels.Current(t))
 	expectStart(t, sentinels.URL(), publicGateway)
 
 	old := sentinels.Current(t)

@@ -14,6 +14,9 @@ import (
 // PublicSetting returns the setting which shows that the gateway is public.
 func (c *Config) PublicSetting() string { return c.public }
 
+// UseAnyPort replaces the default port with a free one.
+func (c *Config) UseAnyPort() { c.places[0].Address = ":0" }
+
 // Signal wakes the modules of all nodes.
 func (g *Gateway) Signal() { g.members.Signal() }
 

@@ -101,6 +101,7 @@ type Gateway struct {
 	commands      redis.UniversalClient
 	shared        *redisx.Client                          // commands, with calls of concurrent connections sent together
 	keys          redisx.Keyspace                         // names of all keys and channels
+	conditions    redisinfo.Conditions                    // of the check at startup; 0 if it did not need to know
 	lookups       map[string]func() (hits, misses uint64) // by cache
 	locks         *lock.Locker
 	members       *membership.Membership

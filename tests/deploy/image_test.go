@@ -68,6 +68,9 @@ func TestImageHasNothingButTheProgram(t *testing.T) {
 	if uid, _ := user(t, final); uid == 0 {
 		t.Error("the program runs as root")
 	}
+	if env := argument(t, final, "ENV "); env != "container=oci" {
+		t.Errorf("ENV %s: the gateway would not know that its loopback address is out of reach", env)
+	}
 	_, port, err := net.SplitHostPort(value(t, composed(t, "gateway1"), "HERALD_LISTEN"))
 	if err != nil || argument(t, final, "EXPOSE ") != port {
 		t.Errorf("EXPOSE %s, but compose listens on %s", argument(t, final, "EXPOSE "), port)

@@ -32,6 +32,7 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Reconnect when your app rejects a cookie"},
 	{release: "0.14.0", step: `Replace your "who am I" route`},
 	{release: "0.14.0", step: "Stop expecting a `Topic` on every Web Push", excuses: ` > push message > headers > Topic is missing`},
+	{release: "0.14.0", step: "Turn on the append-only file for new deployments"},
 }
 
 // searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.

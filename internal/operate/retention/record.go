@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )
 
@@ -150,6 +151,10 @@ func (s Store) Sync(ctx context.Context, r Record) (Record, error) {
 	r.Version = max(r.Version, recordVersion)
 
 	var failure error
+	if r.IsNew { // once the record is stored, the deployment no longer looks new
+		failure = s.noteCreated(ctx)
+	}
+
 	for _, key := range s.recordKeys() {
 		var err error
 		r, err = s.syncKey(ctx, key, r)
@@ -157,6 +162,13 @@ func (s Store) Sync(ctx context.Context, r Record) (Record, error) {
 	}
 
 	return r, failure
+}
+
+func (s Store) noteCreated(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+
+	return redisinfo.NoteCreated(ctx, s.Redis, s.Keys)
 }
 
 func (s Store) syncKey(ctx context.Context, key string, r Record) (Record, error) {

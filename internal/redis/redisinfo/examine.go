@@ -75,6 +75,9 @@ func examinePolicy(r Report) Finding {
 	case family == "volatile" && i.MaxMemory > 0:
 		f.Level, f.Advice = Fail, advice
 		f.Text += ": when memory is full it evicts keys that have a lifetime, and sessions and notifications have one"
+	case family == "volatile" && i.HidesLimit:
+		f.Level, f.Advice = Warn, advice
+		f.Text += ": it evicts sessions and notifications at the limit of your plan, which the server hides"
 	case family == "volatile":
 		f.Level, f.Advice = Warn, advice
 		f.Text += ": it evicts sessions and notifications as soon as there is a maxmemory to reach"

@@ -52,6 +52,7 @@ type Report struct {
 	Silent  []string `json:"silentServers,omitempty"`
 	Addr    string   `json:"addr,omitempty"` // of one of Servers
 
+	isManaged    bool   // the server does not know CONFIG, as opposed to denying it to this user
 	settingsFile string // Circumstances.SettingsFile, while the report is examined
 }
 

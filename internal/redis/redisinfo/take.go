@@ -126,6 +126,9 @@ func (r *Report) ask(ctx context.Context, rdb redisx.Commands, o TakeOptions) er
 	_ = pipe.Process(ctx, clients)
 	_, _ = pipe.Exec(ctx) // each command has its own error
 
+	configErr := configs[0].Err()
+	r.isManaged = refused(configErr) && !redis.HasErrorPrefix(configErr, "NOPERM")
+
 	for _, c := range []struct {
 		name string
 		cmd  redis.Cmder
