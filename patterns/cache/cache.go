@@ -18,7 +18,7 @@
 //
 // # Guarantees and limits
 //
-// A value that comes from Redis was loaded at most TTL + Stale ago. Errors are not
+// A value that Get reads from Redis was loaded at most TTL + Stale ago. Errors are not
 // cached; "not found" is ([ErrNotFound]). A process that dies while loading blocks the
 // others for at most Options.Wait. There is no local copy: a hit costs one round trip.
 // It runs on one Redis primary and on Redis Cluster. keys.go lists the keys.
@@ -61,6 +61,9 @@ type Options[V any] struct {
 	// NotFoundTTL is the TTL of "not found". Its stale window is the shorter of
 	// NotFoundTTL and Stale. Default 30 s; negative: "not found" is not cached.
 	NotFoundTTL time.Duration
+	// Keep is how long a value stays available to Cache.Last, from the start of its load.
+	// Default and minimum: as long as Get serves it.
+	Keep time.Duration
 	// Jitter is the maximum share of a TTL by which it is shortened at random.
 	// Default 0.1; negative: none.
 	Jitter float64
@@ -229,6 +232,23 @@ func (c *Cache[V]) GetWithin(ctx context.Context, key string, age time.Duration,
 		return v, err
 	}
 	return c.join(ctx, key, flight[V]{load: load, want: youngerThan(age)}, time.Now())
+}
+
+// Last returns the value that was stored last, even if it is too old for Get, and never
+// loads. Use it with Options.Keep for when the source fails (stale-if-error, RFC 5861).
+// It returns ErrNotFound if there is no value, and another error if Redis fails.
+func (c *Cache[V]) Last(ctx context.Context, key string) (v V, err error) {
+	f, err := c.ask(ctx, readScript, []string{c.valueKey(key)}, "kept")
+	if err != nil {
+		return v, fmt.Errorf("read from cache: %w", err)
+	}
+
+	v, err = c.decode(f.content)
+	if err != nil {
+		return v, ErrNotFound
+	}
+
+	return v, nil
 }
 
 // Delete removes key. A load in progress still answers its callers, but its result is

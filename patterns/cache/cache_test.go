@@ -46,6 +46,45 @@ func TestServesFreshThenStaleThenLoadsAgain(t *testing.T) {
 	}
 }
 
+func TestLastReturnsAValueThatGetNoLongerServes(t *testing.T) {
+	t.Parallel()
+	o := exact
+	o.Keep = time.Hour
+	m, c := onMini(t, o)
+	s := newSource(always("one", nil))
+	want(t, c, "k", s, "one", nil)
+
+	s.answer(always("", errBackend))
+	m.SetTime(epoch.Add(time.Minute))
+	want(t, c, "k", s, "", errBackend)
+
+	v, err := c.Last(t.Context(), "k")
+	if v != "one" || err != nil || m.TTL("cache:test:k") != 59*time.Minute {
+		t.Errorf("got %q and %v, kept for %v", v, err, m.TTL("cache:test:k"))
+	}
+
+	// A load that is under way during a Delete must not bring a value back.
+	g := newGate(t)
+	s.answer(g.then("two", nil))
+
+	var loading sync.WaitGroup
+	loading.Go(func() { _, _ = c.Get(t.Context(), "k", s.load) })
+	receive(t, "the load", g.entered)
+
+	err = c.Delete(t.Context(), "k")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	g.open()
+	loading.Wait()
+
+	v, err = c.Last(t.Context(), "k")
+	if !errors.Is(err, ErrNotFound) {
+		t.Errorf("after Delete, got %q and %v", v, err)
+	}
+}
+
 func TestStaleIsRefreshedInTheBackground(t *testing.T) {
 	t.Parallel()
 	m, c := onMini(t, exact)

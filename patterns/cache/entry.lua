@@ -16,8 +16,9 @@ local function clock()
   return t[1] * 1000 + math.floor(t[2] / 1000)
 end
 
--- Returns {age = ms, state = 'fresh' or 'stale', content = text}, or nil.
-local function entry(key, now)
+-- Returns {age = ms, state = 'fresh' or 'stale', content = text}, or nil. With anyAge,
+-- it also returns an entry that is only kept for Cache.Last.
+local function entry(key, now, anyAge)
   local text = redis.call('GET', key)
   if not text then
     return nil
@@ -27,7 +28,7 @@ local function entry(key, now)
     return nil
   end
   local age = now - began
-  if age < 0 or age >= tonumber(good) then
+  if not anyAge and (age < 0 or age >= tonumber(good)) then
     return nil
   end
   local state = age < tonumber(fresh) and 'fresh' or 'stale'

@@ -7,7 +7,7 @@ import (
 )
 
 // valueKey: string; an entry in the format of entry.lua. It expires at the end of its
-// stale window.
+// stale window, or after Options.Keep if that is later.
 func (c *Cache[V]) valueKey(key string) string {
 	return c.o.Prefix + "cache:" + c.namespace + ":" + escape(key)
 }

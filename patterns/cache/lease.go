@@ -142,8 +142,9 @@ func (c *Cache[V]) leaseEnded(ctx context.Context, key string, held *heldLease) 
 // store stores content, fresh for ttl and stale for window, and ends the lease.
 func (c *Cache[V]) store(ctx context.Context, l lease, content []byte, ttl, window time.Duration) {
 	freshFor := c.jittered(ttl)
+	keptFor := max(freshFor+window, c.o.Keep)
 	stored, err := c.finish(ctx, storeScript, []string{c.valueKey(l.key), c.leaseKey(l.key)},
-		l.token, l.began, freshFor.Milliseconds(), (freshFor + window).Milliseconds(), content, c.Channel(), l.key)
+		l.token, l.began, freshFor.Milliseconds(), (freshFor + window).Milliseconds(), content, c.Channel(), l.key, keptFor.Milliseconds())
 	if err == nil && !stored {
 		c.counters.late.Add(1)
 	}

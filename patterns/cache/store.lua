@@ -11,13 +11,14 @@
 -- ARGV[5]  content
 -- ARGV[6]  channel of the namespace
 -- ARGV[7]  key, the payload of the channel
+-- ARGV[8]  how long from the start of the load it is kept, ms; at least ARGV[4]
 --
 -- Returns 1 if stored, 0 if it came too late.
 
 if redis.call('GET', KEYS[2]) ~= ARGV[1] then
   return 0
 end
-local left = math.min(ARGV[4] - (clock() - ARGV[2]), tonumber(ARGV[4]))
+local left = math.min(ARGV[8] - (clock() - ARGV[2]), tonumber(ARGV[8]))
 if left > 0 then
   local head = ARGV[2] .. ',' .. ARGV[3] .. ',' .. ARGV[4] .. ';'
   redis.call('SET', KEYS[1], head .. ARGV[5], 'PX', ms(left))
