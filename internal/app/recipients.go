@@ -18,7 +18,7 @@ type recipientSettings struct {
 	RecipientsURL     string        `name:"recipients-url" placeholder:"URL" help:"Names a route in your app that returns a user's preferences, such as \"https://app.example.com/users/{userId}\". Set it if your app already stores preferences of its own."`
 	RecipientsToken   string        `secret:"" placeholder:"TEXT" help:"Sets the bearer token that the gateway sends to HERALD_RECIPIENTS_URL."`
 	RecipientsTTL     time.Duration `name:"recipients-ttl" default:"60s" help:"Sets how long the preferences from HERALD_RECIPIENTS_URL are cached."`
-	RecipientsTimeout time.Duration `default:"500ms" help:"Sets how long the gateway waits for HERALD_RECIPIENTS_URL to respond. After that, the notification reaches the inbox anyway, and its email or push notification waits for the response."`
+	RecipientsTimeout time.Duration `default:"500ms" help:"Sets how long the gateway waits for HERALD_RECIPIENTS_URL to respond. After that, the inbox uses the preferences that were fetched last, if there are any, and emails and push notifications wait for the response."`
 	KindsFile         string        `placeholder:"PATH" help:"Names the kinds file, a JSON file that lists the kinds of notification in your users' preferences. It gives each kind its label and its defaults, and can lock a kind so that users cannot turn it off. The gateway reloads the file when it changes."`
 
 	kinds *recipients.Catalogue
@@ -45,6 +45,8 @@ func recipientsURL(s string) error {
 func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 	if s.RecipientsURL != "" {
 		g.add(s.fetchedPreferences(g))
+	} else { // another node, or an earlier run, may have fetched preferences
+		g.add(module.Module{Erase: newLastFetched(g).forget})
 	}
 	g.add(s.quietHours(g))
 	return s.storedPreferences(g), nil
@@ -53,7 +55,7 @@ func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 // fetchedPreferences sets g.directory.
 func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 	client := fetch.New(fetch.Options{Token: s.RecipientsToken, Timeout: recipients.LongestRequest(s.RecipientsTimeout)})
-	known := cache.New(g.commands, "recipients", cacheOptions(g, recipientsCache(s.RecipientsTTL, s.RecipientsTimeout)))
+	known := cache.New(g.commands, recipientsNamespace, cacheOptions(g, recipientsCache(s.RecipientsTTL, s.RecipientsTimeout)))
 	g.add(cacheModule(g, "recipients", known, client))
 	g.directory = recipients.New(func(ctx context.Context, userID string) (recipients.Preferences, error) {
 		body, err := client.GetNow(ctx, recipients.Address(s.RecipientsURL, userID))
@@ -65,7 +67,7 @@ func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 		}
 		return g.directory.Read(userID, input.Text(body))
 	}, recipients.Options{
-		Cache: preferencesCache{known}, Timeout: s.RecipientsTimeout, Log: g.log,
+		Cache: preferencesCache{known}, Last: newLastFetched(g).read, Timeout: s.RecipientsTimeout, Log: g.log,
 		Forgot: g.broker.Preferences().TellQuietChange, Late: g.broker.Preferences().HearQuietChange,
 	})
 	return api.FetchedPreferences(g.directory, g.budget)
@@ -76,6 +78,7 @@ func recipientsCache(ttl, timeout time.Duration) cache.Options[recipients.Prefer
 
 	return cache.Options[recipients.Preferences]{
 		TTL:         ttl,
+		Keep:        lastFetchedLife,
 		Lease:       longest + recipientsBacklog,
 		Wait:        min(timeout, 3*time.Second),
 		LoadTimeout: longest + recipientsQueue,

@@ -11,5 +11,8 @@ import (
 func userExport(g *Gateway) module.Module {
 	own, _ := g.sessions.store.(*sessions.Store)
 
-	return api.Export(export.New(export.Deps{Redis: g.commands, Keys: g.keys, Budget: g.budget, Boxes: g.broker.Boxes(), Emails: g.emails, Sessions: own}))
+	return api.Export(export.New(export.Deps{
+		Redis: g.commands, Keys: g.keys, Budget: g.budget, Boxes: g.broker.Boxes(), Emails: g.emails, Sessions: own,
+		LastFetched: newLastFetched(g).read,
+	}))
 }

@@ -3,11 +3,13 @@ package fallback
 import (
 	"context"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox/history"
 )
 
@@ -21,18 +23,31 @@ const (
 	longestAppPause = 512 * time.Second
 )
 
+func awaitsApp(v *sendpolicy.Verdict) bool { return v.Reason == delivery.NoPreferences }
+
 // awaitApp puts the message aside until the app returns the user's preferences.
 func (m *message) awaitApp(ctx context.Context) error {
-	m.record(ctx, waitsForTurn)
+	// A digest's locked notifications wait only for the end of the last fetched quiet hours, which needs its own alarm.
+	isQuiet := func(v *sendpolicy.Verdict) bool { return v.Reason == delivery.QuietHours }
+	quiet := slices.DeleteFunc(slices.Clone(m.items), func(v *sendpolicy.Verdict) bool { return !isQuiet(v) })
+	waiting := slices.DeleteFunc(slices.Clone(m.items), isQuiet)
 
-	for _, v := range m.items {
+	put := m.f.putAside
+	if len(quiet) > 0 {
+		put = m.f.postpone
+		m.f.record(ctx, quiet, outcome{Decision: quiet[0].Decision, receivers: m.receivers})
+	}
+
+	m.f.record(ctx, waiting, outcome{Decision: waitsForTurn, receivers: m.receivers})
+
+	for _, v := range waiting {
 		m.f.past.Add(history.Event{
 			What: history.Channel, UserID: v.UserID, ID: v.ID, Ref: v.Channel.Name, Why: delivery.Queued, Detail: delivery.NoPreferences,
 		})
 	}
 
 	it := m.ranked(ctx)
-	if err := m.f.putAside(ctx, m.ch, it, m.overdue); err != nil {
+	if err := put(ctx, m.ch, it, m.overdue); err != nil {
 		return err
 	}
 

@@ -1,16 +1,18 @@
 package recipients
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// Limit: The inbox ignores preferences that come from your app while it does not respond. After 17 timeouts in a row,
-// the publishes that are waiting use only cached preferences, and each new publish tries your app again. Store the
-// preferences in Herald if a mute must always hold in the inbox too.
+// Limit: While your app does not respond, the inbox ignores its preferences for a user unless Herald has fetched them
+// within seven days. After 17 timeouts in a row, the publishes that are waiting use only cached preferences, and each
+// new publish tries your app again. Store the preferences in Herald if a mute must always hold in the inbox too.
 //
 // Limit: Fetching them slows a large publish. A publish runs 16 lookups at a time and a node 32, so 1,000 uncached
 // recipients take about 63 times your app's response time. A lookup queues for up to a minute, and publishes get
@@ -110,9 +112,17 @@ func (d *Directory) get(ctx context.Context, userID string, down *atomic.Bool, l
 		err = nil
 	}
 
-	if err == nil && p.QuietHours.usesUserZone() && d.StoredZone != nil {
-		var name string
-		name, err = d.StoredZone(ctx, userID)
+	if err != nil && d.o.Last != nil {
+		last, _ := d.o.Last(ctx, userID) // the backend's error is the one to report
+		if last != nil {
+			p = *last
+			err = fmt.Errorf("%w; %w", err, ErrLastFetched)
+		}
+	}
+
+	if p.QuietHours.usesUserZone() && d.StoredZone != nil {
+		name, unread := d.StoredZone(ctx, userID)
+		err = cmp.Or(err, unread)
 		p.QuietHours = p.QuietHours.withUserZone(name)
 	}
 

@@ -45,7 +45,8 @@ func (s *Store) Zone(ctx context.Context, userID string) *time.Location {
 // Now returns the moment of the choice, by Redis's clock.
 func (c *Choice) Now() time.Time { return c.now }
 
-// QuietUntil is Preferences.QuietUntil for a user's fetched preferences, now. It ignores a failed request.
+// QuietUntil is Preferences.QuietUntil for a user's fetched preferences, now. After a failed request, it uses
+// the last fetched ones.
 func (d *Directory) QuietUntil(ctx context.Context, userID string) time.Time {
 	p, _ := d.Preferences(ctx, userID)
 	return p.QuietUntil(d.o.Now())

@@ -1,7 +1,8 @@
 // Package recipients applies the recipients' preferences to notifications: muted kinds are
 // skipped, and in quiet hours the rest is silent. There are two sources. A Store keeps
 // preferences in Redis, where the publish script obeys them. A Directory gets them from the
-// backend; if that fails or is too slow, a notification reaches the inbox anyway: it fails open.
+// backend; if that fails or is too slow, the last fetched ones apply. Without those, a notification
+// reaches the inbox anyway: it fails open.
 //
 // Go compiles a document into a rule (record.go) and resolves the catalogue for each draft, so the
 // script reads at most the first 512 bytes of a record, or the index of a larger one. For a user
@@ -31,6 +32,10 @@ import (
 // It counts as empty preferences.
 var ErrNotFound = errors.New("no preferences")
 
+// ErrLastFetched is added to the error of a failed request if the preferences that are returned with that error are
+// those of an earlier request. With any other error, the preferences are unknown.
+var ErrLastFetched = errors.New("the last fetched preferences apply to what cannot wait")
+
 // Lookup requests a user's preferences from the backend. It must return when ctx ends.
 type Lookup func(ctx context.Context, userID string) (Preferences, error)
 
@@ -48,6 +53,8 @@ type Cache interface {
 type Options struct {
 	// Cache is asked before the backend. Default: none.
 	Cache Cache
+	// Last returns what Cache has stored last for a user, however old it is, or nil. Optional.
+	Last func(ctx context.Context, userID string) (*Preferences, error)
 	// Timeout limits one request to the backend, without the time that it is queued or that
 	// the cache takes. Default 500 ms.
 	Timeout time.Duration
@@ -75,6 +82,7 @@ type Directory struct {
 	backend *backend
 
 	muted, quiet, wanted, failedOpen atomic.Uint64
+	lastFetched                      atomic.Uint64
 	warnings                         redisx.Throttle
 	discards                         recent.Map[string, bool] // problems that were logged
 }
@@ -94,23 +102,24 @@ func New(lookup Lookup, o Options) *Directory {
 	return &Directory{lookup: lookup, o: o, backend: newBackend(), discards: recent.Map[string, bool]{Life: time.Minute, Most: 1000}}
 }
 
-// Stats holds counters of notifications; each counts in exactly one of the four.
+// Stats holds counters of notifications; each counts in exactly one of them.
 type Stats struct {
-	Muted      uint64 // skipped
-	Quiet      uint64 // stored but not announced
-	Wanted     uint64 // as published
-	FailedOpen uint64 // as published, because preferences were not available in time
+	Muted       uint64 // skipped
+	Quiet       uint64 // stored but not announced
+	Wanted      uint64 // as published
+	FailedOpen  uint64 // as published, because preferences were not available in time
+	LastFetched uint64 // decided by the last fetched preferences, because current ones were not available in time
 }
 
 // Stats returns the counters.
 func (d *Directory) Stats() Stats {
 	return Stats{
 		Muted: d.muted.Load(), Quiet: d.quiet.Load(),
-		Wanted: d.wanted.Load(), FailedOpen: d.failedOpen.Load(),
+		Wanted: d.wanted.Load(), FailedOpen: d.failedOpen.Load(), LastFetched: d.lastFetched.Load(),
 	}
 }
 
-// Preferences returns those of a user, empty ones if the backend has none.
+// Preferences returns those of a user, empty ones if the backend has none. See ErrLastFetched.
 func (d *Directory) Preferences(ctx context.Context, userID string) (Preferences, error) {
 	return d.get(ctx, userID, new(atomic.Bool), d.backend.late)
 }
@@ -148,7 +157,7 @@ func (d *Directory) Read(userID string, body []byte) (Preferences, error) {
 }
 
 // Apply sets Skip and Quiet of drafts by their recipients' preferences. A draft whose recipient's
-// preferences are not available is left unchanged. If the backend hangs, Apply returns after about
+// preferences are unknown is left unchanged. If the backend hangs, Apply returns after about
 // twice Options.Timeout.
 //
 // It returns for each draft whether it failed open, or nil if none did. If ctx ends,
@@ -190,6 +199,14 @@ func (d *Directory) Apply(ctx context.Context, drafts []notify.Draft) (failedOpe
 }
 
 func (d *Directory) mark(draft *notify.Draft, p Preferences, err error) (failedOpen bool) {
+	if errors.Is(err, ErrLastFetched) {
+		_ = p.mark(draft, d.o.Now()) // only invalid quiet hours fail, and Parse has removed those
+		d.lastFetched.Add(1)
+		d.warn(err)
+
+		return false
+	}
+
 	if err == nil {
 		err = p.mark(draft, d.o.Now())
 	}
@@ -209,7 +226,8 @@ func (d *Directory) mark(draft *notify.Draft, p Preferences, err error) (failedO
 
 func (d *Directory) warn(err error) {
 	if d.warnings.Allow() {
-		d.o.Log.Warn("preferences not available, so the inbox ignores them, and emails and push notifications wait", "error", err, "total", d.failedOpen.Load())
+		d.o.Log.Warn("preferences not available, so the inbox uses the last fetched ones or none, and emails and push notifications wait",
+			"error", err, "total", d.failedOpen.Load()+d.lastFetched.Load())
 	}
 }
 

@@ -113,7 +113,8 @@ func (it *Item) applyPreferences(r *Recipient) {
 	it.Paused = it.Event == nil && it.obeysPause(it) // for a group, messageVerdict decides this for the whole message
 	it.AwaitsApp = r.FetchError != nil && it.Channel.Personal && !it.Important()
 
-	if r.Fetched != nil {
+	// A message that can wait is not decided by the last fetched preferences, because the user may have changed them.
+	if r.Fetched != nil && !it.AwaitsApp {
 		it.Fetched = r.Fetched.Wishes(it.Kind, it.Urgency, r.now())
 	}
 }
@@ -132,7 +133,7 @@ func EventIDs(items []*Item) []notify.ID {
 type Recipient struct {
 	Choice    *recipients.Choice
 	Contact   recipients.Contact
-	Fetched   *recipients.Preferences // the preferences from the app's backend, if it has returned any
+	Fetched   *recipients.Preferences // the preferences from the app's backend; with FetchError, the last fetched ones or nil
 	Retention time.Duration
 	Kept      time.Duration // how long notifications are kept now; less than Retention if a lack of memory has shortened it
 

@@ -2,28 +2,30 @@ package sendpolicy
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"herald/internal/recipients"
 )
 
-// FetchRecipient returns a recipient that has only the preferences from the app's backend, or the reason why it lacks them.
+// FetchRecipient returns a recipient that has only the preferences from the app's backend. If the app does not return
+// them, it has the reason, and the last fetched ones if there are any.
 func (s *FactLoader) FetchRecipient(ctx context.Context, userID string) *Recipient {
 	if s.Fetch == nil {
 		return &Recipient{}
 	}
 
 	fetched, err := s.Fetch(ctx, userID)
-	if err != nil {
+	if err != nil && !errors.Is(err, recipients.ErrLastFetched) {
 		return &Recipient{FetchError: err}
 	}
 
-	return &Recipient{Fetched: &fetched}
+	return &Recipient{Fetched: &fetched, FetchError: err}
 }
 
-// LoadZone gives a recipient who has no stored time zone the zone of their quiet hours in the app's backend. If the
-// backend does not respond, it uses the offset with which a waiting daily or weekly digest was planned, so that this
-// digest keeps its time.
+// LoadZone gives a recipient who has no stored time zone the zone of their quiet hours in the app's backend. If those are
+// unknown, it uses the offset with which a waiting daily or weekly digest was planned, so that this digest keeps its
+// time.
 func (s *FactLoader) LoadZone(ctx context.Context, userID string, r *Recipient) {
 	_, source := r.Choice.FindZone(r.Contact)
 	if s.Fetch == nil || source != recipients.ZoneByDefault {

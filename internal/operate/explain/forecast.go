@@ -137,10 +137,12 @@ func (t *trail) withForecast(channel string, s Step, fc sendpolicy.Forecast, c c
 
 	// The delivery record may be outdated. Quiet hours may have begun since it was written, or an urgent event may now
 	// let the message be sent during quiet hours.
+	// But a forecast assumes that the app responds, and so lets a digest's other notifications take a locked one along.
+	staysQuiet := c.appIsDown && !c.quietUntil.IsZero()
 	inLine := s.Reason == delivery.Queued || s.Reason == delivery.QuietHours
 	if inLine && fc.Action == delivery.Send && !fc.QuietUntil.IsZero() && !fc.Due.After(c.now.Add(time.Second)) {
 		s = postponed(fc.QuietUntil)
-	} else if s.Reason == delivery.QuietHours && fc.Action == delivery.Send && fc.QuietUntil.IsZero() {
+	} else if s.Reason == delivery.QuietHours && fc.Action == delivery.Send && fc.QuietUntil.IsZero() && !staysQuiet {
 		s = waitingStep(channel, fc, c)
 	}
 

@@ -145,7 +145,8 @@ func (e *Explainer) unmutingSteps(f *facts, l notify.Labels) string {
 	if fetched != nil && fetched.Wishes(l.Kind, notify.UrgencyHigh, f.choice.Now()).Muted != "" {
 		steps = append(steps, unmutings[delivery.Backend], "Then send DELETE "+f.preferencesPath()+"/cache to apply that at once.")
 	} else if fetched == nil && e.Preferences != nil {
-		steps = append(steps, "HERALD_RECIPIENTS_URL is unavailable, so it is not known whether your backend mutes this kind now.")
+		steps = append(steps, "HERALD_RECIPIENTS_URL is unavailable, so it is not known whether your backend mutes this kind now.",
+			"Until it responds, the preferences that were fetched last apply, for up to seven days.")
 	}
 
 	if by := f.wishes(l, recipients.Inbox).TurnedOff; by != "" {

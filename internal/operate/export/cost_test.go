@@ -1,12 +1,14 @@
 package export
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"testing"
 
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
+	"herald/internal/recipients"
 	"herald/internal/testing/brokertest"
 	"herald/internal/testing/redistest"
 )
@@ -19,7 +21,8 @@ func TestExportNeedsNoRoundTripForEachNotification(t *testing.T) {
 	rdb.AddHook(counter)
 
 	b := broker.New(rdb, broker.Options{Budget: brokertest.Patience, LogLength: 2000})
-	e := New(Deps{Redis: rdb, Budget: brokertest.Patience, Boxes: b.Boxes()})
+	none := func(context.Context, string) (*recipients.Preferences, error) { return nil, nil }
+	e := New(Deps{Redis: rdb, Budget: brokertest.Patience, Boxes: b.Boxes(), LastFetched: none})
 
 	for userID, size := range map[string]int{"ana": 100, "bo": 1000} {
 		for range size / 50 {

@@ -11,6 +11,7 @@ import (
 
 	"herald/internal/channel/email/emailcontent"
 	"herald/internal/inbox"
+	"herald/internal/recipients"
 	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 	"herald/sessions"
@@ -32,6 +33,9 @@ type Deps struct {
 	Boxes    *inbox.Boxes
 	Emails   *emailcontent.Store
 	Sessions *sessions.Store // nil if another program stores the sessions
+
+	// LastFetched returns the cached preferences from HERALD_RECIPIENTS_URL, or nil.
+	LastFetched func(ctx context.Context, userID string) (*recipients.Preferences, error)
 }
 
 // Exporter builds users' exports. It is safe for concurrent use.
@@ -113,6 +117,15 @@ func (e *Exporter) sections(ctx context.Context, userID string) (map[string]any,
 		}
 
 		add(section, items)
+	}
+
+	fetched, err := e.d.LastFetched(ctx, userID)
+	if err != nil {
+		return nil, err
+	}
+
+	if fetched != nil && (len(fetched.Muted) > 0 || fetched.QuietHours != nil) {
+		add("fetchedPreferences", fetched)
 	}
 
 	scheduled, _ := document["scheduled"].([]any)

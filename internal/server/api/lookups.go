@@ -11,7 +11,7 @@ import (
 
 var (
 	metricCache      = module.NewMetric("cache_total", "Cache events. hit, stale and miss are results; wait, load, load_error, redis_error, late and skipped are the work behind them.", "cache", "outcome")
-	metricRecipients = module.NewMetric("recipients_total", "Notifications by their recipients' preferences; failed_open: delivered because those were unknown. With HERALD_RECIPIENTS_URL, what only stored preferences stop also counts as wanted.", "decision")
+	metricRecipients = module.NewMetric("recipients_total", "Notifications by their recipients' preferences; failed_open: delivered because those were unknown; last_fetched: decided by older ones, because your app did not return them. With HERALD_RECIPIENTS_URL, what only stored preferences stop also counts as wanted.", "decision")
 )
 
 // Cache exports the counters of a shared cache.
