@@ -101,9 +101,9 @@ function discardPlan(flow) {
   const locked = element('b', {}, 'This kind’s email is locked, so users cannot turn it off. It is discarded too.');
 
   return [
-    paragraph('The unsent emails, push notifications and messages on custom channels from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
+    paragraph('The unsent emails, push notifications, webhook fallbacks and messages on custom channels from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
-    paragraph('Inbox items and webhooks stay, and other sources are not affected.'),
+    paragraph('Inbox items and other webhook events stay, and other sources are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
   ];
 }
@@ -168,7 +168,7 @@ export async function offerResume(flow, isPaused) {
   }
 
   const agreed = await confirmLive(draw, 'Discarded. Resume sending now?', 'Resume sending', [
-    paragraph('Sending is still paused, so nobody gets an email, a push notification or a message on a custom channel until you resume.'),
+    paragraph('Sending is still paused, so no email, push notification, webhook fallback or message on a custom channel goes out until you resume.'),
     left,
     largest,
   ], { refusal: 'Stay paused' });

@@ -65,7 +65,7 @@ func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
 	kind := choiceText("kind", selection.Kind, selection.NoKind)
 
 	var s screen
-	s.line("This discards the unsent emails and push notifications that match:")
+	s.line("This discards the unsent emails, push notifications and webhook fallbacks that match:")
 	s.line("  %s, %s", workspace, kind)
 	s.line("  published %s", periodText(selection))
 	s.line("%s", matchesText(selection, state))
@@ -74,7 +74,7 @@ func discardPreview(selection sdk.DiscardSelection, state sdk.Sending) string {
 	if selection.AllKinds {
 		s.line("Locked email still goes out, unless --kind names it.")
 	}
-	s.line("Inbox items and webhooks stay. A discard cannot be undone.")
+	s.line("Inbox items stay. A discard cannot be undone.")
 
 	return s.String()
 }

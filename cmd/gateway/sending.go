@@ -27,9 +27,9 @@ func (sendingCommand) Help() string {
 
 Without an action, it shows the largest sources of the last day, and the length, age and sources of each queue. A source is one kind of notification in one workspace. To see this, you need an API key with the "sending", "timeline" or "support" scope. The other actions need the "sending" scope.
 
-The pause action holds email and push notifications on all nodes, and stays in effect when they restart. The resume action ends the pause, but does not override a node's own HERALD_SENDING=paused. It also makes every channel that a failure has paused try again at once, unless that could lock an account.
+The pause action holds email, push notifications and webhook fallbacks on all nodes, and stays in effect when they restart. The resume action ends the pause, but does not override a node's own HERALD_SENDING=paused. It also makes every channel that a failure has paused try again at once, unless that could lock an account.
 
-The discard action drops messages that have not been sent yet. Give it one of the three workspace flags and one of the three kind flags. It tells you what it will discard, and asks you to confirm. You cannot undo a discard, but the notifications stay in the inbox, webhooks are not affected, and you can still resend a notification.`
+The discard action drops messages that have not been sent yet. Give it one of the three workspace flags and one of the three kind flags. It tells you what it will discard, and asks you to confirm. You cannot undo a discard, but the notifications stay in the inbox, and you can still resend a notification.`
 }
 
 // run runs the action, and returns the exit code: 1 if the gateway did not confirm the action or the user declined it,

@@ -68,7 +68,7 @@ func (r *sendingRun) run(t *testing.T, args string) *sendingRun {
 }
 
 func TestSendingShowsQueuesWithNamesAsText(t *testing.T) {
-	const want = `Email and push notifications are paused on all nodes, until "gateway sending resume".
+	const want = `Email, push notifications and webhook fallbacks are paused on all nodes, until "gateway sending resume".
 
 email: 2000 queued, the oldest due for 7m3s
   ███████████████░░░░░  1500  workspace "acme", kind "assigned" (discarded)

@@ -66,6 +66,7 @@ func (s *webhookSettings) Module(g *Gateway) (module.Module, error) {
 	}
 	g.webhooks = webhook.New(g.shared, webhook.Options{
 		URL: s.WebhookURL, Secrets: s.secrets, Events: s.events, Tracer: g.tracer, Troubled: g.troubleChanged,
+		FallbacksHeld: func() bool { return g.sending.MustHold() },
 		Tried: func(ctx context.Context, a webhook.Attempt) {
 			g.fallback.Tried(ctx, notify.ViaWebhook, fallback.Attempt(a))
 		},

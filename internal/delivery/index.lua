@@ -5,7 +5,7 @@
 --   adding an item     gives the items a life of LIFE, while with the index they live longer
 --   replacing an item  leaves the entry of an item that no longer exists, under the same user
 
---#settings LIFE
+--#settings LIFE RANKS
 
 local items, index = KEYS[1], KEYS[2]
 
@@ -13,6 +13,20 @@ local items, index = KEYS[1], KEYS[2]
 local function entryOf(member)
   local user, rest = string.match(member, '^(%S*)(.*)$')
   return string.sub(redis.sha1hex(user), 1, 16) .. rest
+end
+
+-- Returns the member and the score of the oldest item that a member's user has before it, or nil. With onlyWaiting, it
+-- passes over claimed and postponed items.
+local function earlierItem(member, onlyWaiting)
+  local user = string.match(member, '^%S*')
+  local head = entryOf(user)
+  for _, entry in ipairs(index and redis.call('ZRANGEBYLEX', index, '[' .. head, '(' .. entryOf(member), 'LIMIT', 0, 64) or {}) do
+    local earlier = user .. string.sub(entry, #head + 1)
+    local score = redis.call('ZSCORE', items, earlier)
+    if score and (not onlyWaiting or tonumber(score) < RANKS) then
+      return earlier, score
+    end
+  end
 end
 
 -- Reports whether the index knows every user who has items.

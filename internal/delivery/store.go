@@ -26,13 +26,14 @@ var (
 		"RANKS": ranks, "BUCKET_DIGITS": bucketDigits, "FIRST_BUCKET": firstBucket, "PERIOD_DIGITS": periodDigits, "TIME_DIGITS": timeDigits,
 	}}
 
-	addScript    = lua.Script("delayed", "add.lua").Variadic()
-	takeScript   = lua.Script("delayed", "take.lua")
-	settleScript = lua.Script("delayed", "settle.lua")
-	wakeScript   = lua.Script("delayed", "wake.lua")
-	removeScript = lua.Script("delayed", "remove.lua").Variadic()
-	surveyScript = lua.Script("delayed", "survey.lua")
-	forgetScript = lua.Script("delayed", "forget.lua")
+	addScript     = lua.Script("delayed", "add.lua").Variadic()
+	takeScript    = lua.Script("delayed", "take.lua")
+	settleScript  = lua.Script("delayed", "settle.lua")
+	wakeScript    = lua.Script("delayed", "wake.lua")
+	removeScript  = lua.Script("delayed", "remove.lua").Variadic()
+	surveyScript  = lua.Script("delayed", "survey.lua")
+	forgetScript  = lua.Script("delayed", "forget.lua")
+	earlierScript = lua.Script("delayed", "earlier.lua")
 )
 
 // itemsKey: zset; "<escaped user> <added, Unix ms> <failing, ms> <pauses> <text>" → a score (score.go).
@@ -64,6 +65,9 @@ func (q *Queue) run(ctx context.Context, lane Partition, script *redisx.Script, 
 	keys := []string{q.itemsKey(lane), q.indexKey(lane)}
 	if (script == addScript || script == removeScript) && lane == MainPartition {
 		keys = append(keys, q.flowsKey())
+	}
+	if script == takeScript && !q.spec.Queued {
+		keys = keys[:1]
 	}
 
 	within, cancel := context.WithTimeout(ctx, q.o.Budget)
@@ -170,15 +174,12 @@ func (q *Queue) withdraw(ctx context.Context, t *Turn) error {
 
 // take claims the items whose turn it is.
 func (q *Queue) take(ctx context.Context, lane Partition, most int) (jobs []due.Job, more bool, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, q.o.Budget)
-	defer cancel()
-
 	rotation, suspect := q.rotations[lane].get()
 	if q.gate.state() != halfOpen {
 		suspect = ""
 	}
 
-	v, err := takeScript.Run(ctx, q.rdb, []string{q.itemsKey(lane)}, q.lease.Milliseconds(), most, rotation, suspect).StringSlice()
+	v, err := q.run(ctx, lane, takeScript, q.lease.Milliseconds(), most, rotation, suspect).StringSlice()
 	if err != nil {
 		return nil, false, fmt.Errorf("claim: %w", err)
 	}

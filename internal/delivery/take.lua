@@ -2,15 +2,15 @@
 -- its flows take turns. After nine urgent items in a row, one turn goes to the other ranks. Below the urgent ranks,
 -- every tenth turn goes to the flows of the lower ones.
 --
--- KEYS  items
+-- KEYS  1 items   2 the index, only if each user's items must be taken oldest first
 -- ARGV  1 lease, ms   2 maximum items   3 the rotation that the last call has returned, or ''
 --       4 for a probe: the score of an item that it should differ from, else ''
 -- Returns {time in ms, time at which the next item is due or '', rotation, member, score, …}.
 
---#include flow.lua
+--#include flow.lua index.lua
 --#settings FIRST_ORDINARY DOUBTED
 
-local call, items, lease, most, suspect = redis.call, KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[4]
+local call, lease, most, suspect = redis.call, ARGV[1], tonumber(ARGV[2]), ARGV[4]
 local t = call('TIME')
 local now = t[1] * 1000 + math.floor(t[2] / 1000)
 local answer = { string.format('%.0f', now), '', '' }
@@ -120,6 +120,10 @@ for taken = 0, most do
 
   local choose = suspect == '' and nextInTurn or nextProbe
   local member, score = choose(head[1], head[2])
+  if index then
+    local earlier, earlierScore = earlierItem(member, true)
+    member, score = earlier or member, earlierScore or score
+  end
   call('ZADD', items, postponedScore(rankOf(score), now + lease), member)
   answer[#answer + 1] = member
   answer[#answer + 1] = digitsOf(score)

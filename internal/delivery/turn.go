@@ -174,6 +174,7 @@ func (j *job) Next(ctx context.Context) (more bool, _ error) {
 }
 
 func (j *job) Work(ctx context.Context) error {
+	j.awaitOrder(ctx)
 	j.next, j.handled = j.q.handle(ctx, j.Turn), true
 	return nil
 }

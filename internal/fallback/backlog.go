@@ -113,7 +113,7 @@ const ageInterval = 5 * time.Second
 func (f *Fallback) watchAges(ctx context.Context) {
 	for redisx.Sleep(ctx, ageInterval) {
 		for _, ch := range f.channels {
-			if ch.queue.Len() == 0 || !ch.Personal {
+			if ch.queue.Len() == 0 {
 				ch.oldest.Store(0)
 				continue
 			}
@@ -125,12 +125,11 @@ func (f *Fallback) watchAges(ctx context.Context) {
 	}
 }
 
-// Oldest returns Survey.Oldest for each channel that is configured on this node. It includes only the channels that
-// reach a person, such as email and push, and not those that reach a program. The values are a few seconds old.
+// Oldest returns Survey.Oldest for each channel that is configured on this node. The values are a few seconds old.
 func (f *Fallback) Oldest() map[string]time.Duration {
 	ages := map[string]time.Duration{}
 	for _, ch := range f.channels {
-		if ch.here && ch.Personal {
+		if ch.here {
 			ages[ch.Name] = time.Duration(ch.oldest.Load())
 		}
 	}

@@ -66,11 +66,16 @@ func (f *Fallback) skip(ctx context.Context, t *task, verdicts []*sendpolicy.Ver
 func (f *Fallback) single(t *task, v *sendpolicy.Verdict) *message {
 	part := t.QueueEntry
 	part.Via = []string{v.Channel.Name}
-	part.Reference = broker.KnownReference(t.claimed, t.id)
-
-	e := t.claimed
-	e.Text = part.Text()
 	ch := named(t.channels, v.Channel.Name)
+
+	// A queued channel's queue orders a user's items by Added, which is the same for all notifications of a batch.
+	e := t.claimed
+	if ch.Queued && v.Action == delivery.Send {
+		e.Added = int64(t.id)
+	}
+
+	part.Reference = broker.KnownReference(e, t.id)
+	e.Text = part.Text()
 
 	return &message{f: f, ch: ch, entry: e, overdue: t.overdue(), receivers: []string{t.Receiver}, items: []*sendpolicy.Verdict{v}}
 }
@@ -109,6 +114,7 @@ func (f *Fallback) sendAll(ctx context.Context, t *task, inLine, direct []*messa
 }
 
 // sendInLine passes a message to a queued channel, after those of the user's earlier notifications that are due.
+// During a pause, and behind what a pause has held for the user, it puts the message into the channel's queue instead.
 func (f *Fallback) sendInLine(ctx context.Context, t *task, m *message) (r result) {
 	ctx = redisx.Unbatched(ctx) // the user's later messages wait for each of these writes
 	err := f.persist(ctx, func() (err error) {
@@ -132,6 +138,11 @@ func (f *Fallback) sendInLine(ctx context.Context, t *task, m *message) (r resul
 				return nil
 			}
 		}
+		if !m.ready() || (!t.hasTurn() && m.ch.queue.HasEarlier(ctx, m.entry)) {
+			r.reached, err = m.queue(ctx)
+			return err
+		}
+
 		r, err = m.send(ctx, t.Receiver)
 		return err
 	})

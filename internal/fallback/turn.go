@@ -26,8 +26,9 @@ type channel struct {
 	turn   *delivery.Turn // set in the copy that handles an item of the queue
 }
 
-// inLine reports whether the channel gets a user's messages in order (delayed.Entry.Await).
-func (ch *channel) inLine() bool { return ch.Queued && ch.queue.Free() }
+// inLine reports whether the channel gets a user's messages in order (delayed.Entry.Await). It must not depend on
+// a pause, because an entry that has left its line cannot return.
+func (ch *channel) inLine() bool { return ch.Queued && ch.here }
 
 func anyInLine(list []*channel) bool { return slices.ContainsFunc(list, (*channel).inLine) }
 

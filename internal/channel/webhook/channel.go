@@ -10,8 +10,8 @@ import (
 )
 
 // Limit: Events can arrive out of order after a resend or a pause. A resent webhook may overtake the user's other
-// events, and a notification.unacked that HERALD_SENDING=paused has held can follow later ones. Read the receipt if
-// you need the current state.
+// events, and a notification.unacked that a pause of sending has held can follow later events of other types. Read the
+// receipt if you need the current state.
 
 // Channel returns the delivery channel that sends Unacked events. The caller must check that s Wants
 // them. while returns the Event.While of a user, so that nothing is stored for one who was just erased.

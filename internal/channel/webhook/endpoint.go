@@ -137,8 +137,8 @@ func (s *Sender) Waiting(ctx context.Context) (int64, error) {
 		return 0, err
 	}
 
-	resends, err := s.resends.Count(ctx)
-	return events + resends, err
+	aside, err := s.aside.Count(ctx)
+	return events + aside, err
 }
 
 // Pool describes the slots in which this node sends events. The value is for the gateway's dashboard, and its type is
@@ -154,6 +154,6 @@ func (s *Sender) Pool() any {
 // Stats returns the counters of the outbox.
 func (s *Sender) Stats() outbox.Stats {
 	stats := s.outbox.Stats()
-	stats.Queues += s.resends.Stats().Queues
+	stats.Queues += s.aside.Stats().Queues
 	return stats
 }

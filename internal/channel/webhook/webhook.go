@@ -82,6 +82,8 @@ type Options struct {
 	Outbox  outbox.Options
 	Tracer  *tracing.Tracer // of events about traced notifications; default: none is traced
 
+	// FallbacksHeld reports that no Unacked event may be sent for now. It must be true whenever Outbox.Held is. Optional.
+	FallbacksHeld func() bool
 	// Troubled is called when Report may have another Trouble. It must not block. Optional.
 	Troubled func()
 	// Tried is called after each attempt to send an event, and when one is given up or dropped. The event stays in
@@ -118,12 +120,12 @@ func (s statusError) Error() string { return fmt.Sprintf("responded with status 
 // Sender sends events to one endpoint. It is safe for concurrent use. A nil Sender sends nothing.
 type Sender struct {
 	// Static after construction.
-	o       Options
-	log     *slog.Logger
-	outbox  *outbox.Outbox
-	resends *outbox.Outbox // checked before each attempt, and recorded
-	poster  *fetch.Poster
-	gate    *delivery.Gate
+	o      Options
+	log    *slog.Logger
+	outbox *outbox.Outbox
+	aside  *outbox.Outbox // has only Unacked events; see aside.go
+	poster *fetch.Poster
+	gate   *delivery.Gate
 
 	secrets atomic.Pointer[[]Secret]
 
@@ -140,6 +142,9 @@ func New(rdb redisx.Commands, o Options) *Sender {
 	o.Outbox.Log = cmp.Or(o.Outbox.Log, slog.New(slog.DiscardHandler))
 	if o.Tried == nil {
 		o.Tried = func(context.Context, Attempt) {}
+	}
+	if o.FallbacksHeld == nil {
+		o.FallbacksHeld = func() bool { return false }
 	}
 	o.Outbox.Receiver = o.URL
 	o.Outbox.OnPauseChange = o.Troubled
@@ -161,8 +166,8 @@ func New(rdb redisx.Commands, o Options) *Sender {
 	s.gate = delivery.NewGate(delivery.GateOptions{Name: "the webhook endpoint", Log: s.log, Changed: o.Troubled})
 	s.failures.Every = time.Minute
 	s.SetSecrets(o.Secrets)
-	s.outbox = outbox.New(rdb, "webhook", s.post, o.Outbox)
-	s.resends = s.outbox.Lane("2")
+	s.outbox = outbox.New(rdb, "webhook", s.postOrSetAside, o.Outbox)
+	s.aside = s.outbox.Lane("2", s.postFromAside, o.FallbacksHeld)
 	return s
 }
 
@@ -175,7 +180,7 @@ func (s *Sender) Run(ctx context.Context) {
 		defer s.poster.Close()
 
 		var running sync.WaitGroup
-		running.Go(func() { s.resends.Run(ctx) })
+		running.Go(func() { s.aside.Run(ctx) })
 		s.outbox.Run(ctx)
 		running.Wait()
 	}
@@ -185,7 +190,7 @@ func (s *Sender) Run(ctx context.Context) {
 func (s *Sender) Look() {
 	if s != nil {
 		s.outbox.Look()
-		s.resends.Look()
+		s.aside.Look()
 	}
 }
 
@@ -218,9 +223,9 @@ func (s *Sender) Send(ctx context.Context, e Event) error {
 		return fmt.Errorf("encode a webhook: %w", err)
 	}
 
-	queue := s.outbox
-	if delivery.ResendOf(e.ID) != 0 {
-		queue = s.resends
+	queue, err := s.queueOf(ctx, e)
+	if err != nil {
+		return err
 	}
 
 	return queue.Add(ctx, outbox.Item{UserID: e.UserID, ID: idPrefix + e.ID, Body: body, While: e.While, Source: e.source()})
@@ -231,7 +236,7 @@ func (s *Sender) Forget(ctx context.Context, userID string) error {
 	if s == nil {
 		return nil
 	}
-	return errors.Join(s.outbox.Forget(ctx, userID), s.resends.Forget(ctx, userID))
+	return errors.Join(s.outbox.Forget(ctx, userID), s.aside.Forget(ctx, userID))
 }
 
 // encode returns the body that is signed and sent.

@@ -9,6 +9,21 @@ import (
 	"herald/internal/redis/redisx"
 )
 
+// Has reports whether a user has items. It asks Redis only if the outbox had any at the last look, and fails with
+// redisx.ErrUnavailable.
+func (b *Outbox) Has(ctx context.Context, userID string) (bool, error) {
+	if b.runner.Pending() == 0 {
+		return false, nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
+	defer cancel()
+
+	n, err := b.rdb.Exists(ctx, b.itemsKey(userID)).Result()
+
+	return n == 1, redisx.Wrap("read the outbox", err)
+}
+
 // Count returns how many items all users have. It fails with redisx.ErrUnavailable.
 func (b *Outbox) Count(ctx context.Context) (n int64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget)

@@ -159,10 +159,13 @@ type shared struct {
 	resuming sync.RWMutex
 }
 
-// Lane returns a second outbox for the same receiver, whose items older nodes do not see. It shares the pauses and
+// Lane returns a second outbox for the same receiver, with its own Send and Options.Held. It shares the pauses and
 // counters of b, and must be run separately.
-func (b *Outbox) Lane(suffix string) *Outbox {
-	lane := New(b.rdb, b.name+suffix, b.send, b.o)
+func (b *Outbox) Lane(suffix string, send Send, held func() bool) *Outbox {
+	o := b.o
+	o.Held = held
+
+	lane := New(b.rdb, b.name+suffix, send, o)
 	lane.shared = b.shared
 	b.lanes = append(b.lanes, lane)
 

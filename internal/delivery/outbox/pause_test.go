@@ -48,7 +48,7 @@ func TestResumeEndsAPauseAndTheWaitOfItsItem(t *testing.T) {
 		}
 
 		b := New(rdb, "test", r.Send, Options{Budget: patience, Lease: patience})
-		lane := b.Lane("2")
+		lane := b.Lane("2", b.send, nil)
 		run(t, b)
 		run(t, lane)
 

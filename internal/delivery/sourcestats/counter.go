@@ -3,7 +3,6 @@ package sourcestats
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,10 +41,6 @@ func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration) *Count
 // messages of a time range also goes by the broadcast's time, so a range taken from these counts selects the messages
 // that were counted in it.
 func (c *Counter) Count(d *notify.Draft, at int64) {
-	if !slices.ContainsFunc(d.Fallback.Channels(), func(name string) bool { return name != notify.ViaWebhook }) {
-		return
-	}
-
 	published := cmp.Or(d.SentAt, at)
 
 	c.mu.Lock()

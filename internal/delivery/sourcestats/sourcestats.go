@@ -1,4 +1,4 @@
-// Package sourcestats counts the recipients of email and push notifications for each source (a workspace and a kind).
+// Package sourcestats counts the recipients of notifications with a fallback for each source (a workspace and a kind).
 // It counts at publish time, so GET /sending can show a flood of messages before they are due, no matter which queue
 // they will wait in. Read counter.go first.
 //

@@ -104,7 +104,7 @@ func TestNodesShareBoundedCountsThroughAnOutage(t *testing.T) {
 	for range 2 {
 		c = New(rdb, redisx.Keyspace{}, time.Minute)
 		count(c, "large", "email", 900, time.Hour)
-		count(c, "hooks", "webhook", 1000, 0)
+		count(c, "hooks", "webhook", 10, 0)
 		count(c, "old", "email", 1000, 25*time.Hour)
 
 		for i := range 3 * maxUnsaved {
@@ -126,7 +126,7 @@ func TestNodesShareBoundedCountsThroughAnOutage(t *testing.T) {
 
 	all, now, err := c.Read(t.Context())
 	leaders := fmt.Sprint(all.Largest(now, 1, Kept, 10*time.Minute))
-	if leaders != "[{large } {new }]" || all[Source{Workspace: "large"}].Since(0) != 1800 || len(all) > 96 {
+	if leaders != "[{large } {hooks }]" || all[Source{Workspace: "large"}].Since(0) != 1800 || all[Source{Workspace: "new"}].Since(0) != 4 || len(all) > 96 {
 		t.Errorf("%s of %v, %v", leaders, all, err)
 	}
 

@@ -44,7 +44,7 @@ func (d SendingDeps) discard(r module.Request) (any, error) {
 	}
 
 	d.Tell(r.Context())
-	d.Log.Warn("emails and push notifications are discarded", "selection", discard.Describe(),
+	d.Log.Warn("unsent messages are discarded", "selection", discard.Describe(),
 		"since", time.UnixMilli(discard.Since).UTC(), "before", time.UnixMilli(before).UTC())
 
 	view := discardView{Before: before}

@@ -10,7 +10,7 @@ import (
 // QueuedWebhooks returns the module for a node that has webhooks turned off. When a user is erased, it removes the
 // webhooks that were queued while they were on.
 func QueuedWebhooks(events *outbox.Outbox) module.Module {
-	resends := events.Lane("2")
+	resends := events.Lane("2", nil, nil)
 
 	return module.Module{Erase: func(ctx context.Context, userID string) error {
 		if err := events.Forget(ctx, userID); err != nil {

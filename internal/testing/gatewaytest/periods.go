@@ -45,8 +45,7 @@ func AwaitNotDue(t testing.TB, g Backend, n int) {
 }
 
 // WhilePaused calls publish while sending is paused, and resumes sending once every fallback is due. A digest window
-// stays open during the pause, so even a very short window collects all the published notifications. Webhooks are never
-// paused, so tests of webhooks need SetClock instead.
+// stays open during the pause, so even a very short window collects all the published notifications.
 func WhilePaused(t testing.TB, g Backend, publish func()) {
 	t.Helper()
 

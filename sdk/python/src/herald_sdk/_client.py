@@ -360,10 +360,10 @@ class Herald:
         return cast(schema.Sending, self._send("GET", "/sending"))
 
     def pause_sending(self) -> schema.PauseResult:
-        """Pauses email and push notifications on all nodes, until you call `resume_sending`.
+        """Pauses email, push and webhook fallbacks on all nodes, until you call `resume_sending`.
 
         The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
-        notifications, shows them in the inbox and sends webhooks.
+        notifications, shows them in the inbox and sends other webhook events.
 
         The API key needs the scope `sending`.
 
@@ -397,11 +397,11 @@ class Herald:
         since: Time = OMITTED,
         before: Time = OMITTED,
     ) -> schema.DiscardResult:
-        """Discards the unsent emails and push notifications of a workspace and kind.
+        """Discards the unsent messages of a workspace and kind, including webhook fallbacks.
 
         You can't undo this.
 
-        The notifications stay in their inboxes, and their webhooks are still sent. Pass exactly one
+        The notifications stay in their inboxes. Pass exactly one
         of `workspace`, `no_workspace` and `all_workspaces`, and exactly one of `kind`, `no_kind`
         and `all_kinds`. `None` and empty strings are rejected, so that a missing value can't select
         something else.

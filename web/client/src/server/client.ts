@@ -361,10 +361,10 @@ export class Herald {
   }
 
   /**
-   * Pauses email and push notifications on all nodes, until you call `resumeSending`.
+   * Pauses email, push and webhook fallbacks on all nodes, until you call `resumeSending`.
    *
    * The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
-   * notifications, shows them in the inbox and sends webhooks.
+   * notifications, shows them in the inbox and sends other webhook events.
    *
    * The API key needs the scope `sending`.
    *
@@ -389,9 +389,10 @@ export class Herald {
   }
 
   /**
-   * Discards the unsent emails and push notifications of a workspace and kind. You can't undo this.
+   * Discards the unsent emails, push notifications and webhook fallbacks of a workspace and kind.
+   * You can't undo this.
    *
-   * The notifications stay in their inboxes, and their webhooks are still sent.
+   * The notifications stay in their inboxes.
    *
    * Set `before` to make the call safe to retry. Without it, the SDK doesn't retry a request that
    * may have reached the gateway, because the retry would also discard messages that you have sent
