@@ -46,7 +46,7 @@ func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 	if s.RecipientsURL != "" {
 		g.add(s.fetchedPreferences(g))
 	} else { // another node, or an earlier run, may have fetched preferences
-		g.add(module.Module{Erase: newLastFetched(g).forget})
+		g.add(api.FetchedPreferences(newLastFetched(g).forget, g.budget))
 	}
 	g.add(s.quietHours(g))
 	return s.storedPreferences(g), nil
@@ -70,7 +70,7 @@ func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 		Cache: preferencesCache{known}, Last: newLastFetched(g).read, Timeout: s.RecipientsTimeout, Log: g.log,
 		Forgot: g.broker.Preferences().TellQuietChange, Late: g.broker.Preferences().HearQuietChange,
 	})
-	return api.FetchedPreferences(g.directory, g.budget)
+	return api.FetchedPreferences(g.directory.Forget, g.budget)
 }
 
 func recipientsCache(ttl, timeout time.Duration) cache.Options[recipients.Preferences] {

@@ -20,7 +20,8 @@ end
 local function earlierItem(member, onlyWaiting)
   local user = string.match(member, '^%S*')
   local head = entryOf(user)
-  for _, entry in ipairs(index and redis.call('ZRANGEBYLEX', index, '[' .. head, '(' .. entryOf(member), 'LIMIT', 0, 64) or {}) do
+  local entries = index and redis.call('ZRANGE', index, '[' .. head, '(' .. entryOf(member), 'BYLEX', 'LIMIT', 0, 64)
+  for _, entry in ipairs(entries or {}) do
     local earlier = user .. string.sub(entry, #head + 1)
     local score = redis.call('ZSCORE', items, earlier)
     if score and (not onlyWaiting or tonumber(score) < RANKS) then

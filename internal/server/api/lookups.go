@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"herald/internal/recipients"
 	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
@@ -26,10 +25,10 @@ func Cache(name string, stats func() cache.Stats) module.Module {
 }
 
 // FetchedPreferences erases the cached copy of a user's preferences.
-func FetchedPreferences(d *recipients.Directory, timeout time.Duration) module.Module {
+func FetchedPreferences(forget func(ctx context.Context, userID string) error, timeout time.Duration) module.Module {
 	return module.Module{Erase: func(ctx context.Context, userID string) error {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		return d.Forget(ctx, userID)
+		return forget(ctx, userID)
 	}}
 }
