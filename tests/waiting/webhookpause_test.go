@@ -140,6 +140,28 @@ func TestThePauseHoldsWebhookFallbacksAndChecksThemAgain(t *testing.T) {
 	d.expectWebhookStep(flood, "skipped", "discarded")
 }
 
+func TestWhatIsRecalledFromAHeldWebhookDigestIsNotReportedAsSent(t *testing.T) {
+	t.Parallel()
+
+	d, e := startWithEndpoint(t, site.Options{})
+	d.Hold()
+
+	const inDigest = `"fallback":{"after":1,"unless":"read","via":["webhook"],"digest":30}`
+	d.notify(`"message":"kept"`, inDigest)
+	recalled := d.notify(`"message":"recalled"`, inDigest)
+	d.pass(10 * time.Second)
+	d.pass(time.Minute)
+	d.call("DELETE", "/users/ana/notifications/"+recalled, "")
+
+	d.Release()
+	d.pass(time.Second)
+	e.expect(t, "kept")
+
+	if got := d.stepOf(recalled, "webhook"); got.State == "sent" {
+		t.Errorf("the timeline says: %+v", got)
+	}
+}
+
 func TestThePauseHoldsWebhookFallbacksThatAreBeingRetried(t *testing.T) {
 	t.Parallel()
 

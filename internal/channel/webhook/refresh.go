@@ -38,7 +38,9 @@ func isUnacked(it outbox.Item) bool {
 func (s *Sender) current(ctx context.Context, it outbox.Item) (_ outbox.Item, ok bool, _ error) {
 	id := strings.TrimPrefix(it.ID, idPrefix)
 	_, single := delivery.ParseEventID(id)
-	if s.o.Refresh == nil || !isUnacked(it) || it.Attempts == 0 && it.Age < freshFor {
+	// A digest is never fresh. Only Refresh tells Tried which members were recalled while it waited in the channel's queue.
+	isFresh := single && it.Attempts == 0 && it.Age < freshFor
+	if s.o.Refresh == nil || !isUnacked(it) || isFresh {
 		return it, true, nil
 	}
 	stored := parseStored(it)

@@ -89,8 +89,9 @@ type Options struct {
 	// Tried is called after each attempt to send an event, and when one is given up or dropped. The event stays in
 	// the outbox meanwhile. It must return soon after ctx ends. Optional.
 	Tried func(ctx context.Context, a Attempt)
-	// Refresh is called before an attempt at an Unacked event that has waited, with the event's ID and frame. It
-	// returns the message as it is now, or false if the event must be dropped (fallback.Fallback.Refresh). Optional.
+	// Refresh is called before an attempt at a digest, or at an Unacked event that has waited, with the event's ID and
+	// frame. It returns the message as it is now, or false if the event must be dropped (fallback.Fallback.Refresh).
+	// Optional.
 	Refresh func(ctx context.Context, userID, eventID, frame string) (delivery.Message, bool, error)
 }
 
