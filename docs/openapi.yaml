@@ -1386,12 +1386,12 @@ paths:
       description: |
         If Herald fetches preferences from your app (`HERALD_RECIPIENTS_URL`), call this when a user
         changes theirs. For the next notification, every node fetches them again, even if an earlier
-        lookup is still running.
+        lookup is still running. Herald also forgets the copy that it uses while your app doesn't
+        respond.
 
         Without this call, a change takes longer to apply:
 
-        - Herald caches the preferences for `HERALD_RECIPIENTS_TTL`. It caches a 404 from your app
-          for at most 30 seconds.
+        - Herald caches the preferences for `HERALD_RECIPIENTS_TTL`.
         - It keeps using them for up to one more minute while it refreshes them.
         - A message that is waiting for quiet hours to end can take 15 minutes to notice the change.
       security:
@@ -3405,13 +3405,14 @@ paths:
                     minimum: 0
                   channels:
                     description: |
-                      The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`
-                      and your custom channels.
+                      The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`,
+                      `webhook` and your custom channels. The queue of `webhook` lacks the events
+                      that were already waiting for your endpoint.
                     type: object
                     additionalProperties: { $ref: '#/components/schemas/SendingQueue' }
                   recent:
                     description: |
-                      The sources with the most email and push notification recipients, largest
+                      The sources with the most recipients of fallbacks, largest
                       first. The list has the top ten of the last 24 hours, and the top ten of the
                       last ten minutes.
 
@@ -3434,8 +3435,9 @@ paths:
       tags: [Pausing and discarding]
       summary: Pause sending
       description: |
-        Holds all emails and push notifications, on all nodes, until you resume. You can still send
-        notifications, and inboxes and webhooks keep working.
+        Holds all emails, push notifications and webhook fallbacks (`notification.unacked`), on all
+        nodes, until you resume. You can still send notifications, and inboxes and other webhook
+        events keep working.
 
         The pause takes effect within 2 seconds and survives restarts. It works even if Redis is
         full.
@@ -3463,7 +3465,7 @@ paths:
       tags: [Pausing and discarding]
       summary: Resume sending
       description: |
-        Ends the pause, so that the held emails and push notifications go out.
+        Ends the pause, so that the held messages go out.
 
         It also makes every channel that a failure has paused try again at once, on all nodes, even
         if you haven't paused sending. That includes a pause that your webhook endpoint has asked
@@ -3497,12 +3499,12 @@ paths:
       tags: [Pausing and discarding]
       summary: Discard unsent messages
       description: |
-        Drops the unsent emails and push notifications of a workspace and kind, for example after a
-        bug in your backend has sent thousands of notifications. **You can't undo a discard.**
+        Drops the unsent emails, push notifications and webhook fallbacks of a workspace and kind,
+        for example after a bug in your backend has sent thousands of notifications. **You can't
+        undo a discard.**
 
         Herald skips the matching messages wherever they are waiting, with the reason `discarded`.
-        The notifications stay in users' inboxes, webhooks are still sent, and you can still resend
-        a message.
+        The notifications stay in users' inboxes, and you can still resend a message.
 
         - The discard includes the remaining copies of a broadcast that is still running. It doesn't
           include notifications that are scheduled for later.
@@ -10425,8 +10427,9 @@ components:
           type: string
     FailedOpen:
       description: |
-        Present if the recipient's preferences weren't available, so the notification reached the
-        inbox without a check. Its emails and push notifications wait for the preferences.
+        Present if the recipient's preferences weren't available, and Herald had none from the last
+        seven days, so the notification reached the inbox without a check. Its emails and push
+        notifications wait for the preferences.
       const: true
     Warnings:
       description: |

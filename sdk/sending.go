@@ -15,7 +15,7 @@ type Sending struct {
 	// nil if the gateway is too old to report it.
 	NotDue *int `json:"notDue,omitzero"`
 
-	// The queue of each channel: "email", "webpush", "mobile" and your custom channels.
+	// The queue of each channel: "email", "webpush", "mobile", "webhook" and your custom channels.
 	Channels map[string]SendingQueue `json:"channels"`
 
 	// The sources with the most recipients in the last 24 hours, and in the last ten minutes.
@@ -121,11 +121,11 @@ type PauseResult struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// PauseSending pauses email and push notifications on all nodes, until you call
+// PauseSending pauses email, push notifications and webhook fallbacks on all nodes, until you call
 // [Client.ResumeSending].
 //
 // The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
-// notifications, shows them in the inbox and sends webhooks.
+// notifications, shows them in the inbox and sends other webhook events.
 //
 // It returns the new state.
 //
@@ -186,10 +186,10 @@ type DiscardResult struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// DiscardMessages discards the unsent emails and push notifications of a workspace and kind. You
-// can't undo this.
+// DiscardMessages discards the unsent emails, push notifications and webhook fallbacks of a
+// workspace and kind. You can't undo this.
 //
-// The notifications stay in their inboxes, and their webhooks are still sent.
+// The notifications stay in their inboxes.
 //
 // Set Before to make the call safe to retry. Without it, the SDK doesn't retry a request that may
 // have reached the gateway, because the retry would also discard messages that you have sent in the

@@ -8,7 +8,7 @@ import { isOld, showQueues } from './queues.js';
  * @typedef {{name: string, sent: number, waiting: number | null, failed: number, listed: number | null,
  *   listedAtLeast?: boolean, suppressed?: number, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
- *   queue?: {waiting: number, oldestAgeMs: number}, held?: boolean}} Channel held is set by the page, during a pause of all nodes
+ *   queue?: {waiting: number, oldestAgeMs: number}, held?: string}} Channel held is a label that the page sets during a pause of all nodes
  * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, restored?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
  */
 
@@ -29,7 +29,7 @@ function state({ name, nodes, pausedNodes, failing, trouble, held }, unreported)
   if (!nodes) return [unreported ? 'unknown' : 'off', 'none'];
   if (pausedNodes) return [pausedOn(pausedNodes, nodes), 'bad'];
   if (trouble?.run) return ['failing', 'bad'];
-  if (held) return ['paused', 'wait'];
+  if (held) return [held, 'wait'];
   if (pausedBySetting(name)) return [pausedOn(pausedBySetting(name), nodes), 'wait'];
   return failing ? ['retrying', 'wait'] : ['on', 'ok'];
 }
@@ -158,7 +158,9 @@ function sendingOf({ channels = [], sendingPaused, restored, notDue, surging, pr
 /** @param {List} list */
 function show(list) {
   const channels = (list.channels ?? []).sort((a, b) => channelOrder(a.name, b.name));
-  for (const c of channels) c.held = list.sendingPaused && (list.restored || c.name !== 'webhook');
+  for (const c of channels) {
+    if (list.sendingPaused) c.held = list.restored || c.name !== 'webhook' ? 'paused' : 'fallbacks paused';
+  }
 
   const used = channels.filter((c) => !isUnused(c, list));
   const head = ['Channel', 'State', 'Waiting', 'Failed', 'Sent', 'Details'].map((title) => element('th', { scope: 'col', role: 'columnheader' }, title));

@@ -50,7 +50,7 @@ function notDueText(count) {
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return maySeeFlows() ? `The sources of messages cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}` : '';
-  if (recent.length) return 'A source is one kind in one workspace. The charts count each email and push notification at the time when your backend requested it, even if it has not been sent yet.';
+  if (recent.length) return 'A source is one kind in one workspace. The charts count each notification that has a fallback at the time when your backend sent it, even if its messages have not gone out yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
   if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by source.';
@@ -78,7 +78,7 @@ function problems() {
   const found = queues.filter(isOld).map(({ name, oldestAgeMs }) =>
     [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood below.`, 'warn']);
   if (paused && withoutFlows?.restored) found.unshift(['Sending is paused because a backup was restored', 'No message or webhook goes out until you click “Resume sending” below. First run the repair that the restore printed, so that nobody gets what they have turned off since the backup.', 'warn']);
-  else if (paused) found.unshift(['Sending is paused on all nodes', 'Nobody gets an email, a push notification or a message on a custom channel until you click “Resume sending” below.', 'warn']);
+  else if (paused) found.unshift(['Sending is paused on all nodes', 'No email, push notification, webhook fallback or message on a custom channel goes out until you click “Resume sending” below.', 'warn']);
 
   return [...surges(), ...found];
 }

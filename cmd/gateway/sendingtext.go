@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	pausedText = `Email and push notifications are paused on all nodes, until "gateway sending resume".`
+	pausedText = `Email, push notifications and webhook fallbacks are paused on all nodes, until "gateway sending resume".`
 	barWidth   = 20
 )
 

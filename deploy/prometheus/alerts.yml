@@ -188,14 +188,14 @@ groups:
             load and its slow commands.
 
       - alert: HeraldPreferencesUnknown
-        expr: rate(herald_recipients_total{decision="failed_open"}[5m]) > 0
+        expr: rate(herald_recipients_total{decision=~"failed_open|last_fetched"}[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Your app does not return users' preferences
           description: >-
-            `HERALD_RECIPIENTS_URL` does not respond in time. Inboxes ignore mutes, and emails and
-            push notifications wait.
+            `HERALD_RECIPIENTS_URL` does not respond in time. Inboxes use the last fetched
+            preferences or none, and emails and push notifications wait.
 
       - alert: HeraldWebhookDisabled
         expr: herald_webhook_disabled == 1

@@ -27,7 +27,7 @@ type Facts struct {
 	Visibly bool   // with Met: on a page that the user could see
 
 	Unserved   bool // no node has the channel
-	Discarded  bool // the operator has discarded its e-mail and pushes
+	Discarded  bool // the operator has discarded its messages
 	LeftTopic  bool // it is the copy of a broadcast whose topics the user has left
 	NoReceiver bool // the user has no address, browser or phone
 	Suppressed bool // the user's address has bounced, and the kind is not locked
@@ -150,7 +150,7 @@ var because = map[string]string{
 	"archived":                  "it was archived in time",
 	Removed:                     "the notification was removed first",
 	Unserved:                    "no gateway had this channel configured",
-	Discarded:                   "the operator {had|has} discarded such emails and push notifications",
+	Discarded:                   "the operator {had|has} discarded such messages",
 	LeftTopic:                   "the user was removed from the topic",
 	Muted:                       "preferences or a default {had|have} its kind muted",
 	Muted + " by user":          "the user's preferences {had|have} its kind muted",

@@ -82,9 +82,9 @@ type Options struct {
 
 	// Paused makes this node put all messages into their channels' queues, and take none out.
 	Paused bool
-	// Held reports that this is so for now, except for webhooks. It must return within Queue.Budget. Optional.
+	// Held reports that this is so for now. It must return within Queue.Budget. Optional.
 	Held func() bool
-	// Discarded reports whether the operator has discarded the e-mail and pushes of the notification with a frame.
+	// Discarded reports whether the operator has discarded the messages of the notification with a frame.
 	// locked is set for an e-mail that its reader cannot turn off. Optional.
 	Discarded func(ctx context.Context, frame string, locked bool) (bool, error)
 	// FloodLimit bounds the e-mails that a reader gets of one workspace and kind. The rest join a digest. Default: none.
@@ -177,14 +177,9 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 		ch := &channel{Spec: s, here: configured[s.Name] != nil, oldest: new(atomic.Int64)}
 		handle := func(ctx context.Context, t *delivery.Turn) []delayed.Next { return f.handleTurn(ctx, *ch, t) }
 
-		var held func() bool
-		if s.Personal {
-			held = o.Held
-		}
-
 		ch.queue = delivery.NewQueue(rdb, s, configured[s.Name], handle, delivery.QueueOptions{
 			Keys: o.Keys, Budget: f.budget, Log: o.Log, Added: o.Queue.Added, Changed: o.Troubled, While: f.while, Paused: o.Paused,
-			Held: held,
+			Held: o.Held,
 		})
 		f.channels, f.counts[s.Sent.Label] = append(f.channels, ch), new(atomic.Uint64)
 	}

@@ -243,11 +243,12 @@ func (f *Fallback) decideOn(ctx context.Context, t *task, g *inbox.Group, channe
 }
 
 // persist calls try until it succeeds, for up to lineTimeout. The entry stays in line meanwhile, so no
-// later event of the user overtakes it. A notification that has no id yet holds nothing back.
+// later event of the user overtakes it. A notification that has no id yet holds nothing back, and
+// neither does a message that meets a pause.
 func (f *Fallback) persist(ctx context.Context, try func() error) error {
 	for began := time.Now(); ; {
 		err := try()
-		if err == nil || errors.Is(err, broker.ErrNotYet) || time.Since(began) > lineTimeout {
+		if err == nil || errors.Is(err, broker.ErrNotYet) || errors.Is(err, delivery.ErrNotNow) || time.Since(began) > lineTimeout {
 			return err
 		}
 		f.warnDelayed(err)

@@ -213,7 +213,7 @@ func (m *message) rankOf(ctx context.Context, it *sendpolicy.Verdict) delivery.R
 func (m *message) postpone(ctx context.Context) error {
 	m.noteWait(ctx)
 
-	if m.items[0].Reason == delivery.NoPreferences {
+	if slices.ContainsFunc(m.items, awaitsApp) {
 		return m.awaitApp(ctx)
 	}
 

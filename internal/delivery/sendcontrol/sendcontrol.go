@@ -171,7 +171,7 @@ func (s *Store) current(ctx context.Context) (*State, error) {
 
 func (s *Store) isStale() bool { return !s.failing.Load() && time.Since(*s.checked.Load()) > maxAge }
 
-// MustHold reports whether this node must hold back email and push notifications now. That is the case during a pause,
+// MustHold reports whether this node must hold back the messages of all channels now. That is the case during a pause,
 // and if the state has never been read.
 func (s *Store) MustHold() bool {
 	state, err := s.current(context.Background())
@@ -179,7 +179,7 @@ func (s *Store) MustHold() bool {
 	return err != nil || state.Paused
 }
 
-// MustHoldWebhooks is MustHold for webhooks, which only the pause after a restore holds.
+// MustHoldWebhooks is MustHold for webhooks other than fallbacks, which only the pause after a restore holds.
 func (s *Store) MustHoldWebhooks() bool {
 	state, err := s.current(context.Background())
 

@@ -35,7 +35,7 @@ func (s Selector) Describe() string {
 	return describe("workspace", s.Workspace, s.AllWorkspaces) + ", " + describe("kind", s.Kind, s.AllKinds)
 }
 
-// Discard makes Herald skip the emails and push notifications for the notifications that Selector matches and that were
+// Discard makes Herald skip the unsent messages for the notifications that Selector matches and that were
 // published in the period [Since, Before). Times are Unix ms.
 type Discard struct {
 	Selector

@@ -157,12 +157,11 @@ func (s *FactLoader) loadServed(ctx context.Context, c *Candidate) error {
 	return err
 }
 
-// loadDiscards marks the items whose pending messages the operator has discarded. A discard never applies to a webhook
-// or to a resent item. If one event of a group is resent, a discard still applies to the other events that the message
-// would show.
+// loadDiscards marks the items whose pending messages the operator has discarded. A discard never applies to a resent
+// item. If one event of a group is resent, a discard still applies to the other events that the message would show.
 func (s *FactLoader) loadDiscards(ctx context.Context, items []*Item) (err error) {
 	for _, it := range items {
-		if s.Discarded == nil || !it.Channel.Personal || (it.Resend != 0 && it.due) {
+		if s.Discarded == nil || (it.Resend != 0 && it.due) {
 			continue
 		}
 
@@ -178,7 +177,7 @@ func (s *FactLoader) loadDiscards(ctx context.Context, items []*Item) (err error
 // loadForgotten handles a large group, which has dropped its oldest events and only counts them. It works out how many
 // of those events the operator has discarded, so that the message does not count them.
 func (s *FactLoader) loadForgotten(ctx context.Context, c *Candidate) (failed error) {
-	if s.Discarded == nil || !c.Channel.Personal || c.Trigger == Resent || c.group == nil || c.group.Forgotten == 0 {
+	if s.Discarded == nil || c.Trigger == Resent || c.group == nil || c.group.Forgotten == 0 {
 		return nil
 	}
 

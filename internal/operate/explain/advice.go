@@ -49,7 +49,7 @@ func (e *Explainer) elaborate(ctx context.Context, f *facts, a Answer) {
 
 		s = e.withOverdue(s)
 		s = e.withNextProbe(ctx, f, name, s)
-		s = f.sending.explain(name, s)
+		s = f.sending.explain(s)
 		s.Detail += (*a.Channels)[name].resend
 		(*a.Channels)[name] = s
 	}
@@ -70,7 +70,7 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 			a.Text += " " + fallbackVia(name) + " was skipped."
 		case s.State == Pending && f.sending.allPaused():
 			a.Text += " " + fallbackVia(name) + " is held by HERALD_SENDING=paused."
-		case s.State == Pending && f.sending.sharedHolds(name):
+		case s.State == Pending && f.sending.shared:
 			a.Text += " " + fallbackVia(name) + " is held, because the operator has paused sending."
 		case s.overdue:
 			a.Text += " " + fallbackVia(name) + " is overdue."

@@ -237,8 +237,10 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 		return c
 	}
 
-	recipient := sendpolicy.Recipient{Choice: &f.choice, Contact: f.contact, Fetched: f.fetched()}
-	e.factLoader(f).LoadZone(ctx, f.userID, &recipient)
+	recipient := e.factLoader(f).FetchRecipient(ctx, f.userID)
+	recipient.Choice = &f.choice
+	recipient.Contact = f.contact
+	e.factLoader(f).LoadZone(ctx, f.userID, recipient)
 
 	c = channelFacts{now: f.choice.Now(), zone: recipient.Zone(), pausedUntil: f.choice.PausedUntil}
 	if i := slices.IndexFunc(e.Channels, func(ch delivery.Channel) bool { return ch.Spec().Name == name }); i < 0 {
@@ -265,29 +267,28 @@ func (e *Explainer) channelFacts(ctx context.Context, f *facts, name string) cha
 		c.pause = cmp.Or(c.pause, c.trouble.Words)
 	}
 	c.quietUntil = recipient.QuietUntil()
-	c.appIsDown = e.Preferences != nil && recipient.Fetched == nil
+	c.appIsDown = recipient.FetchError != nil
 	f.channels[name] = c
 	return c
 }
 
-// fetchedPreferences returns those of HERALD_RECIPIENTS_URL, nil if they are not available.
-func (e *Explainer) fetchedPreferences(ctx context.Context, userID string) *recipients.Preferences {
+func (e *Explainer) fetchPreferences(ctx context.Context, userID string) (recipients.Preferences, error) {
 	if e.Preferences == nil {
-		return nil
+		return recipients.Preferences{}, errors.New("HERALD_RECIPIENTS_URL is not set")
 	}
-	p, err := e.Preferences(ctx, userID)
+
+	return e.Preferences(ctx, userID)
+}
+
+// fetched returns the current preferences from HERALD_RECIPIENTS_URL, nil if they are not available.
+func (f *facts) fetched() *recipients.Preferences {
+	p, err := f.askApp()
 	if err != nil {
 		return nil
 	}
+
 	return &p
 }
 
 // fetch is sendpolicy.FactLoader.Fetch.
-func (f *facts) fetch(context.Context, string) (recipients.Preferences, error) {
-	fetched := f.fetched()
-	if fetched == nil {
-		return recipients.Preferences{}, errors.New("the app has not responded")
-	}
-
-	return *fetched, nil
-}
+func (f *facts) fetch(context.Context, string) (recipients.Preferences, error) { return f.askApp() }

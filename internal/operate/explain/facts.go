@@ -41,18 +41,18 @@ type facts struct {
 
 	// Filled as they are needed.
 	channels    map[string]channelFacts
-	choices     map[notify.Thing]*recipients.Choice // see readChoice
-	registered  map[string]registered               // by channel
-	fetched     func() *recipients.Preferences      // see fetchedPreferences
-	groups      map[notify.ID]*inbox.Group          // see groupAfter
-	lastGoneAt  map[notify.ID]time.Time             // likewise; see trail
-	groupThings map[notify.ID]notify.Thing          // see groupResource
-	readAhead   map[notify.ID]inbox.Notification    // see readReceipts
-	answers     map[notify.ID]Answer                // see rowOf
-	names       map[string]string                   // see readName
-	mailedAt    func(messageID string) int64        // see withMessageID
-	merged      []history.Event                     // the result of events
-	filesErr    error                               // see attachments
+	choices     map[notify.Thing]*recipients.Choice    // see readChoice
+	registered  map[string]registered                  // by channel
+	askApp      func() (recipients.Preferences, error) // Explainer.Preferences, called once
+	groups      map[notify.ID]*inbox.Group             // see groupAfter
+	lastGoneAt  map[notify.ID]time.Time                // likewise; see trail
+	groupThings map[notify.ID]notify.Thing             // see groupResource
+	readAhead   map[notify.ID]inbox.Notification       // see readReceipts
+	answers     map[notify.ID]Answer                   // see rowOf
+	names       map[string]string                      // see readName
+	mailedAt    func(messageID string) int64           // see withMessageID
+	merged      []history.Event                        // the result of events
+	filesErr    error                                  // see attachments
 }
 
 // load reads what Redis has about the user, beside the notifications.

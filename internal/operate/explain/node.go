@@ -82,7 +82,7 @@ func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 	f.groupThings, f.groups = map[notify.ID]notify.Thing{}, map[notify.ID]*inbox.Group{}
 	f.lastGoneAt = map[notify.ID]time.Time{}
 	f.answers, f.names = map[notify.ID]Answer{}, map[string]string{}
-	f.fetched = sync.OnceValue(func() *recipients.Preferences { return e.fetchedPreferences(ctx, userID) })
+	f.askApp = sync.OnceValues(func() (recipients.Preferences, error) { return e.fetchPreferences(ctx, userID) })
 	for _, a := range e.Ask(ctx, Question, []byte(userID)) {
 		var n Node
 		err := a.Err

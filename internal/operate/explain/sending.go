@@ -14,7 +14,7 @@ import (
 type sendingPauses struct {
 	nodes, paused int
 	shared        bool // POST /sending/pause has paused all nodes
-	restored      bool // a restore has, which also holds webhooks
+	restored      bool // a restore has
 }
 
 func (p *sendingPauses) add(a membership.Answer) {
@@ -30,11 +30,6 @@ func (p *sendingPauses) add(a membership.Answer) {
 
 func (p *sendingPauses) allPaused() bool { return p.paused > 0 && p.paused == p.nodes }
 
-// sharedHolds reports whether a channel's messages are held back because the operator has paused sending on all nodes.
-func (p *sendingPauses) sharedHolds(channel string) bool {
-	return p.restored || (p.shared && via.Of(channel).Personal)
-}
-
 // withNextProbe adds the time of the next probe to the step of a message that waits for a paused channel. A probe is a
 // trial delivery that tests whether the channel works again.
 func (e *Explainer) withNextProbe(ctx context.Context, f *facts, channel string, s Step) Step {
@@ -42,7 +37,7 @@ func (e *Explainer) withNextProbe(ctx context.Context, f *facts, channel string,
 	// apply only to a mobile app that this user does not have.
 	inQueue := !via.Of(channel).Several && (s.Reason == delivery.Queued || s.Reason == "retrying")
 	waits := s.State == Pending && (s.Reason == "paused" || inQueue)
-	if !waits || f.sending.sharedHolds(channel) || f.sending.allPaused() {
+	if !waits || f.sending.shared || f.sending.allPaused() {
 		return s
 	}
 
@@ -64,15 +59,15 @@ func (e *Explainer) withNextProbe(ctx context.Context, f *facts, channel string,
 }
 
 // explain extends the step of a pending message with the reason and the remedy, if the operator has paused sending.
-func (p *sendingPauses) explain(channel string, s Step) Step {
+func (p *sendingPauses) explain(s Step) Step {
 	if s.State != Pending {
 		return s
 	}
 
 	var remedy string
 
-	if p.sharedHolds(channel) {
-		cause := " The operator has paused email and push notifications."
+	if p.shared {
+		cause := " The operator has paused sending."
 		if p.restored {
 			cause = " Sending is paused because a backup was restored."
 		}

@@ -29,7 +29,7 @@
 //
 // With HERALD_SENDING=paused, the runners of the outbox, the badges and delivery claim nothing
 // (Options.Paused), and no message bypasses its queue. POST /sending/pause does the same, except for webhooks
-// (Options.Held).
+// that are not fallbacks (Options.Held).
 package due
 
 import (

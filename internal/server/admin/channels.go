@@ -104,10 +104,6 @@ func (a *Admin) addQueues(ctx context.Context, l *channelList) (err error) {
 	}
 
 	for i, channel := range via.All() { // in the order of l.Channels
-		if !channel.Personal {
-			continue
-		}
-
 		survey, err := a.Fallback.Survey(ctx, channel.Name)
 		if err != nil {
 			return err

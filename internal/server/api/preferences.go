@@ -73,7 +73,7 @@ func Preferences(deps PreferencesDeps) module.Module {
 		if d != nil {
 			fetched := d.Stats()
 			st.Muted, st.Quiet = st.Muted+fetched.Muted, st.Quiet+fetched.Quiet
-			st.Wanted, st.FailedOpen = fetched.Wanted, fetched.FailedOpen
+			st.Wanted, st.FailedOpen, st.LastFetched = fetched.Wanted, fetched.FailedOpen, fetched.LastFetched
 		}
 		countDecisions(m, st)
 	}}
@@ -221,6 +221,6 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 
 func countDecisions(m module.Metrics, st recipients.Stats) {
 	module.CountEach(m, metricRecipients, map[string]uint64{
-		"muted": st.Muted, "quiet": st.Quiet, "wanted": st.Wanted, "failed_open": st.FailedOpen,
+		"muted": st.Muted, "quiet": st.Quiet, "wanted": st.Wanted, "failed_open": st.FailedOpen, "last_fetched": st.LastFetched,
 	})
 }

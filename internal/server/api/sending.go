@@ -26,7 +26,7 @@ func SharedPause(state *sendcontrol.State) string {
 		return "sending is paused because a backup was restored: no node sends email, push notifications, badges or webhooks"
 	}
 
-	return "sending is paused: no node sends email, push notifications or badges"
+	return "sending is paused: no node sends email, push notifications, badges or webhook fallbacks"
 }
 
 var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
@@ -115,10 +115,6 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 
 	channels := map[string]queueView{}
 	for _, channel := range via.All() {
-		if !channel.Personal {
-			continue
-		}
-
 		survey, err := d.Fallback.Survey(r.Context(), channel.Name)
 		if err != nil {
 			return nil, err

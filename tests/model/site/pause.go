@@ -38,5 +38,5 @@ func (s *Site) restartWith(setting string) {
 
 // holds reports whether Pause, LimitEmail or Hold keeps the channel's messages in their queue.
 func (s *Site) holds(channel string) bool {
-	return s.sendSetting == pauseSetting || (s.sendSetting != "" && channel == "email") || (s.held && channel != "webhook")
+	return s.sendSetting == pauseSetting || (s.sendSetting != "" && channel == "email") || s.held
 }

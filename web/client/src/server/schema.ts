@@ -701,7 +701,7 @@ export interface Sending {
   paused: boolean;
   /** An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. */
   notDue?: number;
-  /** The queue of each channel: `email`, `webpush`, `mobile` and your custom channels. */
+  /** The queue of each channel: `email`, `webpush`, `mobile`, `webhook` and your custom channels. */
   channels: Record<string, SendingQueue>;
   /** The sources with the most recipients in the last 24 hours, and in the last ten minutes. */
   recent: RecentFlow[];
