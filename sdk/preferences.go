@@ -56,8 +56,8 @@ type Preferences struct {
 	// [Client.SetPreferences] keeps the stored value. A workspace's preferences can't have it.
 	Linked map[string]ChannelLink `json:"linked,omitzero"`
 
-	// The kind patterns that the user has unsubscribed from. Their email stays off until it is
-	// turned on for exactly that pattern. This field is read-only.
+	// The kind patterns that the user has unsubscribed from. Their email stays off until the user
+	// turns it on, or you resubscribe them. This field is read-only.
 	Unsubscribed []string `json:"unsubscribed,omitzero"`
 }
 

@@ -10,7 +10,7 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-func TestAnUnsubscribeLastsUntilEmailIsTurnedOnByName(t *testing.T) {
+func TestAnUnsubscribeLastsUntilTheUserTurnsEmailOnByName(t *testing.T) {
 	t.Parallel()
 	g := apptest.Start(t)
 	const off = `{"channels":{"*":{"email":false}}}`
@@ -26,17 +26,19 @@ func TestAnUnsubscribeLastsUntilEmailIsTurnedOnByName(t *testing.T) {
 		{"backend", "PATCH", `{"channels":null}`, off},
 		{"backend", "PATCH", `{"channels":{"*":null}}`, off},
 		{"user", "PATCH", `{"channels":{"*":{"email":null}}}`, off},
-		{"backend", "PATCH", `{"channels":{"a":{"email":true}}}`, `{"channels":{"*":{"email":false},"a":{"email":true}}}`},
+		{"backend", "PATCH", `{"channels":{"a":{"email":true}}}`, off},
+		{"user", "PATCH", `{"channels":{"a":{"email":true}}}`, `{"channels":{"*":{"email":false},"a":{"email":true}}}`},
 		{"user", "PUT", `{}`, off},
-		{"backend", "PATCH", `{"channels":{"*":{"email":true}}}`, `{"channels":{"*":{"email":true}}}`},
-		{"backend", "PUT", `{}`, `{}`},
+		{"backend", "PATCH", `{"muted":["tips"],"channels":{"*":{"email":true}}}`, `{"muted":["tips"],"channels":{"*":{"email":false}}}`},
+		{"user", "PATCH", `{"muted":null,"channels":{"*":{"email":true}}}`, `{"channels":{"*":{"email":true}}}`},
+		{"user", "PUT", `{}`, `{}`},
 	} {
 		path, header := "/preferences", []string{"Authorization: Bearer " + gatewaytest.UserToken("ana"), "Origin: " + g.URL}
 		if step.by == "backend" {
 			path, header = "/users/ana/preferences", []string{gatewaytest.BearerKey}
 		}
 		a, stored := g.Do(step.method, path, step.body, header...), g.Do("GET", path, "", header...)
-		document := regexp.MustCompile(`,"warnings":\["this turns email on[^"]*"\]`).ReplaceAllString(a.Body, "")
+		document := regexp.MustCompile(`,"warnings":\[".*/resubscribe.*"\]`).ReplaceAllString(a.Body, "")
 		if strings.TrimSpace(document) != step.want || document != stored.Body {
 			t.Fatalf("%+v: %s, then %s", step, a.Body, stored.Body)
 		}

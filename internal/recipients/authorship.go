@@ -110,7 +110,7 @@ func (d *Document) keepUserEntries(stored *Document) error {
 
 // mergeImport prepares an imported document for replacing stored. general holds the user's general preferences, which
 // are the same as stored unless that is a workspace's document.
-func (d *Document) mergeImport(stored, general *Document) error {
+func (d *Document) mergeImport(stored *Document, general *Choice) error {
 	d.intent.method = ByImport
 	d.dropOptIns(stored, general)
 	d.keepUnnamed(stored)

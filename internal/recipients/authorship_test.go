@@ -27,13 +27,16 @@ func perform(t *testing.T, s *Store, userID, step string) (err error) {
 
 	switch action {
 	case "backend PUT", "backend PATCH":
-		_, _, err = s.UpdateForBackend(ctx, userID, workspace, text, apply)
+		_, err = s.UpdateForBackend(ctx, userID, workspace, text, apply)
 	case "user PUT", "user PATCH":
 		err = s.updateIn(ctx, userID, workspace, choosing, func(d *Document) error { return apply(d, text) })
 	case "unsubscribe":
 		_, err = s.UnsubscribeFrom(ctx, userID, UnsubscribeScope{Workspace: workspace})
-	case "unsubscribe from tips":
-		_, err = s.UnsubscribeFrom(ctx, userID, UnsubscribeScope{Workspace: workspace, Kind: "tips"})
+	case "unsubscribe from tips", "unsubscribe from comment.*":
+		kind := strings.TrimPrefix(action, "unsubscribe from ")
+		_, err = s.UnsubscribeFrom(ctx, userID, UnsubscribeScope{Workspace: workspace, Kind: kind})
+	case "complain":
+		err = s.UnsubscribeBy(ctx, userID, ByComplaint)
 	case "unsubscribe and undo":
 		token, failed := s.UnsubscribeFrom(ctx, userID, UnsubscribeScope{})
 		err = errors.Join(failed, s.Undo(ctx, userID, token))
@@ -129,7 +132,7 @@ func TestReplacementKeepsWhatTheUserHasSet(t *testing.T) {
 		"unsubscribed, narrower":    {[]string{"unsubscribe", "backend PUT " + tipsOn, "backend PUT@acme " + emailOn}, emailOff, ""},
 		"unsubscribed from a kind":  {[]string{"unsubscribe from tips", "backend PUT " + tipsOn}, `{"channels":{"tips":{"email":false}},"unsubscribed":["tips"]}`, ""},
 		"unsubscribed in acme":      {[]string{"unsubscribe@acme", "backend PUT@acme " + emailOn}, "", `{"channels":{"*":{"email":false}},"unsubscribed":["*"]}`},
-		"ended by a PATCH":          {[]string{"unsubscribe", "backend PATCH " + emailOn}, emailOn, ""},
+		"kept by a PATCH":           {[]string{"unsubscribe", "backend PATCH " + emailOn}, emailOff, ""},
 		"resubscribed":              {[]string{"user PATCH " + tipsOff, "user PATCH@acme " + tipsOn, "unsubscribe", "resubscribe", "backend PUT {}", "backend PUT@acme {}"}, tipsOff, tipsOn},
 		"resubscribed after a move": {[]string{"user PATCH " + tipsOff, "unsubscribe", "move", "resubscribe", "backend PUT {}"}, tipsOff, ""},
 		"undone":                    {[]string{"backend PUT {\"channels\":{\"a\":{\"email\":true}}}", "user PATCH " + tipsOff, "unsubscribe and undo", "backend PUT {}"}, tipsOff, ""},

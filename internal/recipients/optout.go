@@ -16,8 +16,8 @@ const Email = "email"
 // A narrower one is "email":false for its kind, or for every kind in its workspace's document. It is also listed in
 // Document.Unsubscribed.
 
-// UnsubscribeBy turns e-mail off for all of a user's kinds, until a write turns it on by name. It succeeds
-// whatever the size of the document, and in a full Redis.
+// UnsubscribeBy turns email off for all of a user's kinds, until the user turns it on by name or is resubscribed. It
+// succeeds whatever the size of the document, and in a full Redis.
 func (s *Store) UnsubscribeBy(ctx context.Context, userID string, how UnsubscribeMethod) error {
 	_, err := s.unsubscribe(ctx, userID, UnsubscribeScope{}, how)
 
@@ -93,7 +93,17 @@ func (d *Document) unsubscribed() bool {
 	return d.emailOff() && !d.revocable
 }
 
-// unsubscribeFrom turns e-mail off for a pattern, until a write turns it on by name.
+// unsubscribes returns the patterns from which the user has unsubscribed. It adds "*" to d.Unsubscribed if the user has
+// unsubscribed from all email, because the general document records that as a switch instead.
+func (d *Document) unsubscribes() []string {
+	if d.unsubscribed() && !slices.Contains(d.Unsubscribed, everyKind) {
+		return append([]string{everyKind}, d.Unsubscribed...)
+	}
+
+	return d.Unsubscribed
+}
+
+// unsubscribeFrom turns email off for a pattern, until the user turns it on by name or is resubscribed.
 func (d *Document) unsubscribeFrom(pattern string) {
 	d.set(pattern, Email, false)
 	if !slices.Contains(d.Unsubscribed, pattern) {
@@ -117,25 +127,35 @@ func (d *Document) keepUnsubscribe(before *Document) {
 	}
 }
 
-// dropOptIns removes from a backend's PUT or an import what would give an unsubscribed user more e-mail than now,
-// because its source may know nothing of the unsubscribe.
-// general is the stored document too, unless that is a workspace's.
-func (d *Document) dropOptIns(stored, general *Document) {
-	for pattern := range d.Channels {
-		blocked := stored.unsubscribed() || general.unsubscribed() || general.UnsubscribedFrom(pattern)+stored.UnsubscribedFrom(pattern) != ""
-		if blocked && !stored.Channels[pattern][Email] {
+// ignoresOptIn reports whether a backend must not turn email on for a pattern, because the user has unsubscribed. stored
+// is the document that the backend changes: the general one of c, or a workspace's.
+func (c *Choice) ignoresOptIn(stored *Document, pattern string) bool {
+	refuses := func(d *Document) bool {
+		return d.unsubscribed() || (!d.isExempt(pattern, false) && d.coveringUnsubscribe(pattern, c.catalogue) != "")
+	}
+
+	return !stored.Channels[pattern][Email] && (refuses(stored) || refuses(&c.Document))
+}
+
+// dropOptIns removes the opt-ins that ignoresOptIn rules out from d, which comes from a backend's PUT or an import.
+func (d *Document) dropOptIns(stored *Document, general *Choice) {
+	for pattern, switches := range d.Channels {
+		if switches[Email] && general.ignoresOptIn(stored, pattern) {
 			d.dropOptIn(pattern)
 		}
 	}
 }
 
-const droppedOptInWarning = `"email":true is ignored where the user has unsubscribed: ` +
-	`if the user asks for email again, use PATCH or the resubscribe route`
+const (
+	resubscribeAdvice      = "only the user's own PATCH or the resubscribe route, POST /users/:user/resubscribe, turns that email back on"
+	droppedOptInWarning    = `"email":true is ignored where the user has unsubscribed: ` + resubscribeAdvice
+	keptUnsubscribeWarning = "null does not remove an unsubscribe: " + resubscribeAdvice
+)
 
 func (d *Document) dropOptIn(pattern string) {
 	if d.Channels[pattern][Email] {
 		d.unset(pattern, Email)
-		d.intent.dropsOptIns = true
+		d.intent.warning = droppedOptInWarning
 		d.intent.claimed = without(slices.Clone(d.intent.claimed), switchEntry(pattern, Email))
 	}
 }

@@ -171,7 +171,13 @@ func (d *Document) patchAfter(before *Document, body []byte, exported bool) erro
 		case "kinds", "extraChannels", "warnings":
 			return nil
 		}
-		return unknown("field", "muted", "channels", "quietHours", "emailSchedule", "digestAt", "timezone", "pausedUntil", "pausedDays", "linked")
+
+		known := []string{"muted", "channels", "emailSchedule"}
+		if !d.scoped {
+			known = append(known, generalFields...)
+		}
+
+		return unknown("field", known...)
 	})
 	if err != nil {
 		return err
@@ -267,6 +273,12 @@ func (d *Document) patchChannels(value []byte, kept func(string) bool) error {
 			return nil
 		}
 		return eachSwitch(value, path, kept, func(channel string, on *bool) {
+			isOptIn := channel == Email && sameSwitch(on, new(true))
+			if isOptIn && d.intent.ignoresOptIn != nil && d.intent.ignoresOptIn(pattern) {
+				d.intent.warning = droppedOptInWarning
+				return
+			}
+
 			if on == nil {
 				d.unset(pattern, channel)
 			} else {

@@ -66,8 +66,8 @@ func (d *Document) Warnings() []string {
 	patterns := slices.Concat(d.Muted, slices.Sorted(maps.Keys(d.Channels)), slices.Sorted(maps.Keys(d.EmailSchedule)))
 	warnings := slices.Concat(warningsOf(patterns), d.muteWarnings(), d.unknownChannelWarnings())
 
-	if d.intent.dropsOptIns {
-		warnings = append(warnings, droppedOptInWarning)
+	if d.intent.warning != "" {
+		warnings = append(warnings, d.intent.warning)
 	}
 
 	return warnings

@@ -44,7 +44,7 @@ func (c *Choice) Remedy(l notify.Labels, channel string, unsubscribes []Unsubscr
 
 		pattern := decidingPattern(e.document.Channels, l.Kind, channel)
 		if channel != Email || !slices.Contains(e.document.recordedPatterns(), pattern) {
-			e.turnOn(l.Kind)
+			e.turnOn(l.Kind, channel == Email && after.ignoresOptIn(e.document, pattern))
 			continue
 		}
 
@@ -88,8 +88,9 @@ type switchEdit struct {
 	unmutes  bool
 }
 
-// turnOn removes the switch or mute that turns the channel off for a kind.
-func (e *switchEdit) turnOn(kind string) {
+// turnOn removes the switch or mute that turns the channel off for a kind. needsNull means that the PATCH would ignore
+// the value true.
+func (e *switchEdit) turnOn(kind string, needsNull bool) {
 	d := e.document
 
 	if e.channel == Inbox && d.mutes(kind) {
@@ -102,7 +103,7 @@ func (e *switchEdit) turnOn(kind string) {
 	pattern := decidingPattern(d.Channels, kind, e.channel)
 
 	e.switches[pattern] = nil
-	if !strings.HasSuffix(pattern, "*") {
+	if !needsNull && !strings.HasSuffix(pattern, "*") {
 		e.switches[pattern] = new(true)
 	}
 

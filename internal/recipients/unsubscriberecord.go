@@ -219,8 +219,11 @@ type writeIntent struct {
 	imported map[string]unsubscribeRecord // the records from an imported file, by kind pattern
 	edits    []any                        // extra record edits for origins.lua, each as field, old value, new value
 
-	claimed     []string // the entries that become the user's (authorship.go)
-	dropsOptIns bool     // an unsubscribe has kept the write from turning some email on
+	claimed []string // the entries that become the user's (authorship.go)
+	warning string   // set if an unsubscribe has overruled a part of the write
+
+	// ignoresOptIn says which patterns a backend's patch cannot turn email on for. It is nil for other writes.
+	ignoresOptIn func(pattern string) bool
 
 	importedEntries  []string // the entries that the imported file marks as the user's
 	importsRevocable bool     // the imported file says that a backend has turned email off

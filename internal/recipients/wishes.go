@@ -1,6 +1,7 @@
 package recipients
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -59,9 +60,32 @@ func (d *Document) UnsubscribedFrom(kind string) string {
 	return pattern
 }
 
+// coveringUnsubscribe returns the narrowest pattern in d.Unsubscribed that covers a kind or a pattern, or "". An opt-in
+// is an exception to a wider unsubscribe, and so is any email switch for an entry of the kinds file. Other switches are
+// not, or a backend could get past an unsubscribe by turning a kind off and then on.
+func (d *Document) coveringUnsubscribe(narrow string, kinds *Catalogue) (unsubscribe string) {
+	if len(d.Unsubscribed) == 0 {
+		return ""
+	}
+
+	for _, pattern := range widestFirst(slices.Collect(maps.Keys(d.Channels))) {
+		on, named := d.Channels[pattern][Email]
+
+		switch {
+		case !named || !covers(pattern, narrow):
+		case slices.Contains(d.Unsubscribed, pattern):
+			unsubscribe = pattern
+		case on || kinds.EntryOf(pattern).Kind == pattern:
+			unsubscribe = ""
+		}
+	}
+
+	return unsubscribe
+}
+
 // honorsOptIn reports whether a workspace's opt-in for a kind counts. One that is wider than an unsubscribe does not.
 func (c *Choice) honorsOptIn(workspace *Document, kind string) bool {
-	unsubscribe := c.UnsubscribedFrom(kind)
+	unsubscribe := c.coveringUnsubscribe(kind, c.catalogue)
 
 	return unsubscribe == "" || covers(unsubscribe, decidingPattern(workspace.Channels, kind, Email))
 }

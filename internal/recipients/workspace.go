@@ -163,7 +163,7 @@ func (s *Store) ImportWorkspaces(ctx context.Context, list []WorkspaceImport) er
 			stored := *d
 			*d = imported.Document.clone()
 
-			return d.mergeImport(&stored, &general)
+			return d.mergeImport(&stored, s.choiceOf(general))
 		}}
 	}
 

@@ -181,7 +181,7 @@ func TestAnUnsubscribeDuringAnImportOrAPutStillHolds(t *testing.T) {
 			return s.ImportWorkspaces(t.Context(), []WorkspaceImport{{"ana", "w0", d}, {"ana", "w1", d}})
 		},
 		"put": func(s *Store) error {
-			_, _, err := s.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
+			_, err := s.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
 
 			return err
 		},
@@ -216,7 +216,7 @@ func TestAPutDuringAnUnsubscribeDoesNotOverrideIt(t *testing.T) {
 			other := NewStore(server.Client(), redisx.Keyspace{}, time.Minute)
 			put := sync.OnceFunc(func() {
 				body := []byte(`{"channels":{"news.daily":{"email":true}}}`)
-				_, _, err := other.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
+				_, err := other.UpdateForBackend(t.Context(), "ana", "w0", body, (*Document).Replace)
 				succeed(t, err)
 			})
 

@@ -145,7 +145,7 @@ func (s *Store) PutEach(ctx context.Context, userIDs []string, documents []Docum
 			p.before, _ = documentOf(p.old)
 			p.after = documents[p.index].clone()
 
-			tooLarge := p.after.mergeImport(&p.before, &p.before)
+			tooLarge := p.after.mergeImport(&p.before, s.choiceOf(p.before))
 			p.after.keepUnsubscribe(&p.before)
 			p.after.updateUserEntries(&p.before, choosing)
 

@@ -238,7 +238,7 @@ func TestAdviceUnmutesANotificationWithoutLabels(t *testing.T) {
 	}
 }
 
-func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
+func TestBackendIsWarnedWhenAnUnsubscribeOverrulesIt(t *testing.T) {
 	s := startTimelineSite(t)
 
 	type changes = []change
@@ -276,19 +276,14 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 		for _, method := range []string{"PUT", "PATCH"} {
 			r := s.newReader(strings.ToLower(method)+id, c.before...)
 			body := s.call(method, "/users/"+r.id+preferencesPath(c.workspace), c.body)
-			if strings.Contains(body, `"warnings":["this turns email on`) != (c.warns && method == "PATCH") {
-				t.Errorf("%s %s returns %s", method, id, body)
-			}
-
-			isIgnored := c.warns && method == "PUT" && id != "retry"
-			if strings.Contains(body, "is ignored where the user has unsubscribed") != isIgnored {
+			if strings.Contains(body, "is ignored where the user has unsubscribed") != c.warns || strings.Contains(body, "/resubscribe") != c.warns {
 				t.Errorf("%s %s returns %s", method, id, body)
 			}
 		}
 	}
 
-	s.newReader("removal", fromAll, optsIn)
-	s.call("PATCH", "/users/removal/preferences/workspaces/acme", `{"channels":{"news":null}}`, "unsubscribed from all email")
+	s.newReader("removal", fromAcme)
+	s.call("PATCH", "/users/removal/preferences/workspaces/acme", `{"channels":null}`, "null does not remove an unsubscribe", "/resubscribe")
 
 	r := s.newReader("herself", fromAll)
 	if a := s.as(r.id, "PUT", preferencesPath("acme"), allOn); a.Status != 200 || strings.Contains(a.Body, "warnings") {
@@ -297,8 +292,8 @@ func TestBackendIsWarnedWhenItOverridesAnUnsubscribe(t *testing.T) {
 
 	r = reader{s, "patchcomplaint"}
 	r.notify("acme/news", "next", byEmail)
-	if !r.wasMailed("next") {
-		t.Error("the write has had no effect")
+	if r.wasMailed("next") {
+		t.Error("the write has ended the unsubscribe")
 	}
 }
 

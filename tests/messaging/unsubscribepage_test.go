@@ -105,7 +105,7 @@ func TestThePageShowsWhatIsOff(t *testing.T) {
 	s.expect(s.post(beta, ""), 200)
 	s.page(beta, "You are unsubscribed", "All notification emails for this account are turned off", "!<button")
 
-	s.call("PATCH", "/users/ana/preferences/workspaces/beta", `{"channels":{"comment":{"email":true}}}`)
+	s.expect(s.as("ana", "PATCH", "/preferences/workspaces/beta", `{"channels":{"comment":{"email":true}}}`), 200)
 	s.page(beta, "Stop all emails", "!You are unsubscribed", "!turned off")
 
 	s.expect(s.Do("GET", beta+"x", ""), 400, "Nothing was changed")

@@ -124,8 +124,7 @@ func TestUnsubscribesLastUntilEmailIsTurnedOnByName(t *testing.T) {
 		s.has(anasGeneral, `{"channels":{"like":{"email":false}},"unsubscribed":["like"]}`)
 		s.has(anasAcme, `{"channels":{"*":{"email":false}},"unsubscribed":["*"]}`)
 
-		s.call("PATCH", anasGeneral, `{"channels":{"like":{"email":true}}}`)
-		s.call("PATCH", anasAcme, `{"channels":{"*":{"email":true}}}`)
+		s.call("POST", "/users/ana/resubscribe", "")
 		for _, path := range []string{anasGeneral, anasAcme} {
 			s.call("PUT", path, `{}`)
 			s.has(path, `{}`)

@@ -199,11 +199,10 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 	change := func(d *recipients.Document) error { return checked(d, body) }
 
 	var d recipients.Document
-	var overrides []string
 
 	switch {
 	case a.backend:
-		d, overrides, err = a.Store.UpdateForBackend(r.Context(), userID, a.workspace, body, checked)
+		d, err = a.Store.UpdateForBackend(r.Context(), userID, a.workspace, body, checked)
 	case a.workspace == "":
 		d, err = a.Store.Update(r.Context(), userID, change)
 		d = d.ForPages()
@@ -211,7 +210,7 @@ func (a preferencesAPI) change(r module.Request, userID string, apply func(*reci
 		d, err = a.Store.UpdateWorkspace(r.Context(), userID, a.workspace, change)
 	}
 
-	warnings := slices.Concat(overrides, d.Warnings(), warnOfReadOnly(body, &d))
+	warnings := slices.Concat(d.Warnings(), warnOfReadOnly(body, &d))
 
 	return struct {
 		recipients.Document

@@ -196,6 +196,9 @@ test("a workspace's opt-in counts only if it is no wider than the unsubscribe fr
   assert.deepEqual(mailed('*'), []);
   assert.deepEqual(mailed('comment.reply'), ['comment.reply']);
   assert.deepEqual(mailed('comment.*').slice(-2), ['comment.*', 'comment.reply']);
+
+  general.channels['comment.new'] = {email: false};
+  assert.equal(wishes({channels: {'*': {email: true}}}, kinds, {general}).offBy('comment.new', 'email'), 'user', 'another switch does not hide it');
 });
 
 test('turning everything off changes a switch to false, which clears opt-ins in workspaces', () => {

@@ -142,9 +142,9 @@ export function wishes(stored, kinds, {general, options, generalOptions} = {}) {
     if (!on || channel !== 'email') return on;
 
     // An opt-in that is wider than an unsubscribe does not count.
-    const deciding = (/** @type {typeof user} */ {chosen}) => covering(kind).find((pattern) => chosen.get(pattern)?.email !== undefined) ?? '';
-    const unsubscribe = deciding(user);
-    const overrides = !user.unsubscribed.includes(unsubscribe) || covering(deciding(workspace)).includes(unsubscribe);
+    const switched = (/** @type {typeof user} */ {chosen}) => covering(kind).filter((pattern) => chosen.get(pattern)?.email !== undefined);
+    const unsubscribe = switched(user).find((pattern) => user.chosen.get(pattern)?.email || catalogue.has(pattern) || user.unsubscribed.includes(pattern)) ?? '';
+    const overrides = !user.unsubscribed.includes(unsubscribe) || covering(switched(workspace)[0]).includes(unsubscribe);
 
     return overrides || undefined;
   };

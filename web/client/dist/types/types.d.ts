@@ -317,8 +317,8 @@ export type Preferences = {
      */
     digestAt?: string;
     /**
-     * The patterns that the user has unsubscribed from. Their email stays off until it
-     * is turned on for exactly that pattern.
+     * The patterns that the user has unsubscribed from. Their email stays off until the
+     * user turns it on for exactly that pattern, or is resubscribed.
      */
     unsubscribed?: string[];
     /**
@@ -802,8 +802,8 @@ export type Shows = (labels: Labels) => boolean | undefined;
  * @property {Record<string, Schedule>} [emailSchedule] How often the user gets email, by pattern: `immediate`, `daily`,
  *   `weekly`, or an interval such as `1h`.
  * @property {string} [digestAt] The time of day at which daily and weekly digests are sent, as `HH:MM`.
- * @property {string[]} [unsubscribed] The patterns that the user has unsubscribed from. Their email stays off until it
- *   is turned on for exactly that pattern.
+ * @property {string[]} [unsubscribed] The patterns that the user has unsubscribed from. Their email stays off until the
+ *   user turns it on for exactly that pattern, or is resubscribed.
  * @property {string} [pausedUntil] When the user's pause ends, as an RFC 3339 time.
  * @property {string[]} [pausedDays] The weekdays on which notifications are paused, from `mon` to `sun`.
  * @property {string} [timezone] The time zone of the user's digests and paused days, if neither their contact nor their
