@@ -143,11 +143,22 @@ func (s *Store) Addresses() *addresses.Index { return s.addresses }
 
 // PutContacts replaces the contacts of users. One without a LinkKey keeps the stored key, or gets a new one.
 func (s *Store) PutContacts(ctx context.Context, userIDs []string, contacts []Contact) error {
+	var withoutZone []string
+
 	writes := make([]addresses.Write, len(userIDs))
 	for i, c := range contacts {
+		if c.Timezone == "" {
+			withoutZone = append(withoutZone, userIDs[i])
+		}
+
 		fingerprints := strings.Join(delivery.Fingerprints(userIDs[i], c.Email), " ")
 		call := redisx.Call{Keys: []string{s.Keys.Contact(userIDs[i])}, Args: []any{c.Email, c.Locale, c.LinkKey, rand.Text(), c.Timezone, fingerprints}}
 		writes[i] = addresses.Write{UserID: userIDs[i], Address: c.Email, Command: call.Command(ctx, contactScript.Script)}
+	}
+
+	err := s.keepZones(ctx, withoutZone...)
+	if err != nil {
+		return err
 	}
 
 	s.addresses.Apply(ctx, writes)
@@ -167,7 +178,17 @@ func (s *Store) PutContacts(ctx context.Context, userIDs []string, contacts []Co
 	return s.FollowZones(ctx, moved...)
 }
 
-// EraseContact removes a user's contact, if there is one. Unless the whole user is erased, call FollowZones after it.
+// DeleteContact removes a user's contact, if there is one. The user's preferences keep its time zone if they use it.
+func (s *Store) DeleteContact(ctx context.Context, userID string) error {
+	err := s.keepZones(ctx, userID)
+	if err != nil {
+		return err
+	}
+
+	return s.EraseContact(ctx, userID)
+}
+
+// EraseContact is DeleteContact for the erasure of a user. It keeps nothing.
 func (s *Store) EraseContact(ctx context.Context, userID string) error {
 	unlink := redis.NewCmd(ctx, "unlink", s.Keys.Contact(userID))
 	s.addresses.Apply(ctx, []addresses.Write{{UserID: userID, Command: unlink}})

@@ -38,6 +38,8 @@ type Store struct {
 	// Fetch returns a user's preferences from the app's backend, for their time zone. It may be nil, or set before the
 	// first read.
 	Fetch Lookup
+	// KeepsUnusedZones makes keepZones save every zone. An import sets it, because it cannot fetch the quiet hours.
+	KeepsUnusedZones bool
 
 	watchers             *quietWatchers
 	catalogue            atomic.Pointer[Catalogue]

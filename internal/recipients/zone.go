@@ -4,7 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
+
+	"github.com/redis/go-redis/v9"
+	"golang.org/x/sync/errgroup"
 
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
@@ -13,6 +18,8 @@ import (
 // Quiet hours without a zone use the user's zone. The publish script cannot look that up, so the user's record has a
 // copy of it. A write of the preferences or of the contact's zone renews the copy. So does each read for a fallback,
 // and the daily cleanup, because records of release 0.13.0 have no copy, and the zone may come from the app's backend.
+
+const concurrentZoneWrites = 16
 
 var errNoZone = &notify.FieldError{
 	Field:   "quietHours.timezone",
@@ -111,6 +118,68 @@ func (d *Document) checkQuietZone(before *Document) error {
 	}
 
 	return nil
+}
+
+// keepZones prepares for removing the time zones of some users' contacts. It saves each zone that is in use as the
+// preference Timezone, so that quiet hours, paused days and digests keep their times. It works when Redis is full.
+func (s *Store) keepZones(ctx context.Context, userIDs ...string) error {
+	keys := make([]string, len(userIDs))
+	for i, userID := range userIDs {
+		keys[i] = s.Keys.Contact(userID)
+	}
+
+	round, cancel := context.WithTimeout(ctx, s.budget)
+	defer cancel()
+
+	zones := make([]*redis.StringCmd, len(keys))
+	redisx.PipelineEach(round, s.rdb, keys, func(p redisx.Pipeline, i int) { zones[i] = p.HGet(round, keys[i], "timezone") })
+
+	var writes errgroup.Group
+	writes.SetLimit(concurrentZoneWrites)
+
+	for i, userID := range userIDs {
+		zone, err := recordIn(zones[i])
+		if err != nil {
+			return errors.Join(err, writes.Wait())
+		}
+
+		if zone != "" {
+			writes.Go(func() error { return s.keepZone(ctx, userID, zone) })
+		}
+	}
+
+	return writes.Wait()
+}
+
+func (s *Store) keepZone(ctx context.Context, userID, zone string) error {
+	c, err := s.ReadWhole(ctx, userID)
+	if err != nil {
+		return err
+	}
+
+	documents := slices.AppendSeq([]*Document{&c.Document}, maps.Values(c.workspaces))
+	isUsed := s.KeepsUnusedZones || slices.ContainsFunc(documents, (*Document).usesUserZone)
+	if !isUsed && s.Fetch != nil {
+		fetched, err := s.Fetch(ctx, userID)
+		isUsed = err != nil || fetched.QuietHours.usesUserZone()
+	}
+	if !isUsed {
+		return nil
+	}
+
+	_, err = s.update(ctx, userID, optingOut, func(d *Document) error {
+		d.Timezone = zone
+		return nil
+	})
+
+	return err
+}
+
+// usesUserZone reports whether any of the document's times depends on the user's zone.
+func (d *Document) usesUserZone() bool {
+	schedules := slices.Collect(maps.Values(d.EmailSchedule))
+
+	return d.QuietHours.usesUserZone() || len(d.PausedDays) > 0 || slices.Contains(schedules, Daily) || slices.Contains(schedules, Weekly)
 }
 
 // FollowZones renews the copy of the zone in the records of those users whose quiet hours use it.

@@ -1,7 +1,9 @@
 package recipients
 
 import (
+	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -41,6 +43,38 @@ func TestQuietHoursFromAnImportOrAnOlderReleaseGetTheContactsZone(t *testing.T) 
 		choices, errs := s.ReadEach(ctx, []string{name})
 		if err != nil || errs[0] != nil || !choices[0].QuietAt(midnightInTokyo) || string(choices[0].json()) != string(night.json()) {
 			t.Errorf("after %s: %+v, %v, %v", name, choices[0].QuietHours, err, errs[0])
+		}
+	}
+}
+
+func TestFetchedQuietHoursKeepTheZoneThatTheContactLoses(t *testing.T) {
+	t.Parallel()
+
+	ctx := t.Context()
+	s := NewStore(redistest.Start(t).Client(), redisx.Keyspace{}, time.Minute)
+	s.Fetch = func(_ context.Context, userID string) (Preferences, error) {
+		switch userID {
+		case "quiet":
+			return Preferences{QuietHours: &QuietHours{From: "22:00", To: "07:00"}}, nil
+		case "down":
+			return Preferences{}, errDown
+		}
+
+		return Preferences{}, nil
+	}
+
+	userIDs := []string{"quiet", "down", "other"}
+	for _, zone := range []string{"Asia/Tokyo", ""} {
+		err := s.PutContacts(ctx, userIDs, slices.Repeat([]Contact{{Email: "ana@example.com", Timezone: zone}}, len(userIDs)))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for userID, want := range map[string]string{"quiet": "Asia/Tokyo", "down": "Asia/Tokyo", "other": ""} {
+		zone, err := s.StoredZone(ctx, userID)
+		if zone != want || err != nil {
+			t.Errorf("%s: %q, %v", userID, zone, err)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func TestQuietHoursWithoutAZoneUseTheUsersZone(t *testing.T) {
 func TestQuietHoursFollowAChangeOfTheUsersZone(t *testing.T) {
 	for name, request := range map[string][3]string{
 		"another contact": {"PUT", "/users/ana/contact", inRome},
-		"no zone":         {"PUT", "/users/ana/contact", `{"email":"ana@example.com"}`},
+		"the preference":  {"PATCH", "/users/ana/preferences", `{"timezone":"Europe/Rome"}`},
 	} {
 		for _, source := range []string{"stored", "fetched", "in a Cluster"} {
 			t.Run(name+", "+source, func(t *testing.T) {
@@ -115,6 +115,13 @@ func TestQuietHoursFollowAChangeOfTheUsersZone(t *testing.T) {
 
 				d.notify(`"message":"At night"`, byEmail)
 				d.pass(time.Minute)
+
+				if name == "the preference" { // the contact loses its zone, which moves nothing
+					d.call("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+					d.expectQuietPages(true)
+					d.pass(time.Minute)
+				}
+
 				d.expectEmails(0)
 
 				d.call(request[0], request[1], request[2])
@@ -146,6 +153,8 @@ func TestNewQuietHoursNeedAZone(t *testing.T) {
 	d.call("PUT", "/users/ana/contact", inTokyo)
 	d.prefer(quietNight)
 	d.call("DELETE", "/users/ana/contact", "")
+	d.expectQuietPages(true)
+	d.prefer(`{"timezone":null}`)
 	d.expectQuietPages(false)
 
 	d.prefer(`{"muted":["ads"]}`)

@@ -24,6 +24,9 @@ func TestContactsKeepTheirLinkKeys(t *testing.T) {
 	if _, err := b.Import(t.Context(), strings.NewReader(header+plain+end)); err != nil || !strings.Contains(exported(t, b), plain) {
 		t.Errorf("a contact without a time zone keeps the old one: %v", err)
 	}
+	if got := exported(t, b); !strings.Contains(got, `"preferences":{"timezone":"Europe/Berlin"}`) {
+		t.Errorf("the preferences lack the zone that the contact has lost: %s", got)
+	}
 	for old, want := range map[string]string{"@example.com": "contact.email must", "0123456789": "linkKey must"} {
 		if _, err := b.Import(t.Context(), strings.NewReader(header+strings.Replace(contact, old, "", 1)+end)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

@@ -45,6 +45,8 @@ type writer func(owner string, record any) error
 func (b *Backup) ownKinds() []kind {
 	rdb, o := b.rdb, b.o
 	store := recipients.NewStore(rdb, o.Keys, o.Budget)
+	store.KeepsUnusedZones = true
+
 	return []kind{
 		b.registeredWorkspaces(),
 		b.workspacePreferences(store),

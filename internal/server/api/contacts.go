@@ -97,10 +97,5 @@ func (a contactAPI) put(r module.Request, userID string) (any, error) {
 }
 
 func (a contactAPI) delete(r module.Request, userID string) (any, error) {
-	err := a.store.EraseContact(r.Context(), userID)
-	if err != nil {
-		return nil, err
-	}
-
-	return map[string]bool{"deleted": true}, a.store.FollowZones(r.Context(), userID)
+	return map[string]bool{"deleted": true}, a.store.DeleteContact(r.Context(), userID)
 }
