@@ -14,8 +14,8 @@ import (
 )
 
 // Limit: Users who share an address share its bounces and complaints. The suppression or unsubscribe applies to every
-// user who was emailed at that address in the last 7 days. For a user who has changed their address since, the event
-// only marks the email to the old address as failed.
+// user who was emailed at that address in the last 7 days, or 90 days for a complaint. For a user who has changed their
+// address since, the event only marks the email to the old address as failed.
 
 // Event is a mail provider's report of a bounce or a spam complaint for one address.
 type Event struct {
@@ -43,7 +43,7 @@ const (
 )
 
 // Apply acts on events, and returns when the results are stored. It ignores duplicates, and addresses that were not
-// emailed in the last 7 days. After an error, it is safe to apply all events again.
+// emailed within the event's window. After an error, it is safe to apply all events again.
 func (s *Store) Apply(ctx context.Context, events []Event) error {
 	err := s.pipeline(ctx, "store the time of an email event", func(p redisx.Pipeline) {
 		redisx.SetAndRenew(ctx, p, lastEventKey(s.keys), time.Now().UnixMilli(), LastEventTTL)
@@ -107,17 +107,17 @@ func (s *Store) applyToAll(ctx context.Context, mailboxes []*mailbox) error {
 // events are marked as handled (see notes.go) only at the end, so that the retry of an interrupted call does not skip
 // them as duplicates.
 func (s *Store) applyToUser(ctx context.Context, userID string, mailboxes []*mailbox) error {
-	var members *redis.ZSliceCmd
+	var read func() *notes
 	var inboxes *redis.IntCmd
 	err := s.pipeline(ctx, "read the notes about emails", func(p redisx.Pipeline) {
-		members = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
+		read = s.queueNotes(ctx, p, userID)
 		inboxes = p.Exists(ctx, inbox.Keys{Keyspace: s.keys}.State(userID))
 	})
 	if err != nil {
 		return err
 	}
 
-	n := parseNotes(members.Val())
+	n := read()
 	for _, b := range mailboxes {
 		for _, r := range b.reportsFor(userID, n.mailsTo(b.address)) {
 			v := n.decide(userID, r)
@@ -134,7 +134,12 @@ func (s *Store) applyToUser(ctx context.Context, userID string, mailboxes []*mai
 	if len(n.added) == 0 {
 		return nil
 	}
-	return s.write(ctx, userID, n.added, func(redisx.Pipeline) {})
+
+	return s.write(ctx, userID, n.added, func(p redisx.Pipeline) {
+		if n.has(complaintNote) {
+			addAndTrim(ctx, p, s.summaryKey(userID), maxNotes, summaryTTL, dated(complaintNote, time.UnixMilli(n.times[complaintNote])))
+		}
+	})
 }
 
 func (s *Store) applyActions(ctx context.Context, userID string, r *report, v actions) error {

@@ -22,12 +22,16 @@ import (
 )
 
 // addressKey returns the key of a sorted set that holds the last maxUsers users who were emailed at an address. Each
-// score is the time of the user's last email, in Unix ms. The key expires noteTTL after the last email.
+// score is the time of the user's last email, in Unix ms. The key expires complaintTTL after the last email.
 func (s *Store) addressKey(hash string) string { return addressFamily.Key(s.keys, hash) }
 
 // notesKey returns the key of a sorted set that holds a user's last maxNotes notes. A note records a sent email or a
 // handled event (see notes.go). It expires noteTTL after the last note.
 func (s *Store) notesKey(userID string) string { return notesFamily.Of(s.keys, userID) }
+
+// summaryKey returns the key of a sorted set that holds the notes which outlive those in notesKey: a lastMailNote for
+// each address, and the complaintNote. It expires summaryTTL after the last note.
+func (s *Store) summaryKey(userID string) string { return summaryFamily.Of(s.keys, userID) }
 
 // lockKey returns the key that exists while a node acts on a user's events.
 func (s *Store) lockKey(userID string) string { return lockFamily.Of(s.keys, userID) }
@@ -36,14 +40,19 @@ func (s *Store) lockKey(userID string) string { return lockFamily.Of(s.keys, use
 func (s *Store) strikeKey(userID string) string { return strikeFamily.Of(s.keys, userID) }
 
 // sendersKey returns the key of a sorted set that holds the hashes of the last maxSenders sender addresses. Each score
-// is the time of the sender's last email, in Unix ms. The key expires noteTTL after the last email.
+// is the time of the sender's last email, in Unix ms. The key expires complaintTTL after the last email.
 func (s *Store) sendersKey() string { return sendersFamily.Key(s.keys) }
 
 // lastEventKey returns the key that holds when Apply was last called, in Unix ms. It expires after LastEventTTL.
 func lastEventKey(keys redisx.Keyspace) string { return lastEventFamily.Key(keys) }
 
 const (
-	noteTTL    = 7 * 24 * time.Hour
+	noteTTL      = 7 * 24 * time.Hour  // how long after an email a bounce counts
+	complaintTTL = 90 * 24 * time.Hour // how long after an email a complaint counts
+	// summaryTTL is how long an addressKey can list a user, so that Erase finds that key. An email to another user at
+	// the same address can renew the key just before the first user is old enough to be trimmed.
+	summaryTTL = 2 * complaintTTL
+
 	maxNotes   = 500
 	maxUsers   = 1000
 	maxSenders = 100

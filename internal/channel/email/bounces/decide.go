@@ -44,6 +44,15 @@ type actions struct {
 // remembered.
 func (e Event) timed() bool { return time.Since(e.At) < noteTTL }
 
+// window returns for how long after an email the event counts.
+func (e Event) window() time.Duration {
+	if e.Complaint {
+		return complaintTTL
+	}
+
+	return noteTTL
+}
+
 // latest returns the latest time at which the event can have happened, in Unix ms.
 func (e Event) latest() int64 {
 	switch {
@@ -73,12 +82,17 @@ func (e Event) note() string {
 // decide returns the actions for an event. It also records in n that the event was handled, so that a duplicate of the
 // event causes no actions.
 func (n *notes) decide(userID string, r *report) actions {
+	if !r.Complaint && !n.canBounce(r.mailbox.address) {
+		return actions{}
+	}
 	if r.foreign {
 		return n.decideForeign(r)
 	}
 
+	// The note of a handled complaint expires long before the complaint's window ends, so recognize it by its time.
+	isOldComplaint := r.Complaint && !r.timed() && time.Since(r.At) < complaintTTL
 	event := r.fingerprint()
-	if n.has(event) {
+	if n.has(event) || (isOldComplaint && r.At.UnixMilli() < n.times[complaintNote]) {
 		return actions{}
 	}
 
@@ -113,7 +127,8 @@ func (n *notes) decide(userID string, r *report) actions {
 
 	sentAt := max(m.at, lastToPeer)
 	if r.Inconclusive && sentAt != 0 && !predates(liftedNote) {
-		only := len(n.mails) == 1 && len(r.mailbox.users) == 1
+		users := r.mailbox.users
+		only := len(n.mails) == 1 && (len(users) == 1 || time.Since(time.UnixMilli(int64(users[1].Score))) > noteTTL)
 		v.strike = &strike{address: m.address, sentAt: sentAt, id: r.providerHash(), only: only}
 	}
 

@@ -26,12 +26,21 @@ func showNote(e keyschema.Entry) (any, error) {
 	item := keyschema.Item{"event": noteEvents[kind], "at": keyschema.Time(int64(e.Score))}
 
 	var m mail
-	if _, err := fmt.Sscanf(rest, mailFormat, &m.address, &m.id, &m.at); err == nil {
+	if _, err := fmt.Sscanf(rest, mailFormat, &m.address, &m.id, &m.at); err == nil && m.at != 0 {
 		item["notification"] = m.id
 		item["sentAt"] = keyschema.Time(m.at)
 	}
 
 	return item, nil
+}
+
+func showSummary(e keyschema.Entry) (any, error) {
+	event := "last email to an address"
+	if e.Name == complaintNote {
+		event = "last complaint"
+	}
+
+	return keyschema.Item{"event": event, "at": keyschema.Time(int64(e.Score))}, nil
 }
 
 func showStrike(e keyschema.Entry) (any, error) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -14,7 +15,7 @@ import (
 )
 
 // lookUp groups a mail provider's events into one mailbox for each recipient address. It returns only the addresses
-// that Herald has emailed within noteTTL, and drops the events that cannot have any effect.
+// that Herald has emailed within complaintTTL, and drops the events that cannot have any effect.
 func (s *Store) lookUp(ctx context.Context, events []Event) ([]*mailbox, error) {
 	mailboxes := groupByAddress(events)
 	if err := s.readUsers(ctx, mailboxes); err != nil {
@@ -40,7 +41,7 @@ func (s *Store) lookUp(ctx context.Context, events []Event) ([]*mailbox, error) 
 		var reports []*report
 		for _, e := range b.events {
 			r := s.newReport(b, *e)
-			r.foreign = e.Campaign || !senders.include(e.Sender) || !sent.claim(r)
+			r.foreign = e.Campaign || !senders.include(e) || !sent.claim(r)
 
 			if !r.foreign || r.Suppress {
 				reports = append(reports, r)
@@ -76,7 +77,7 @@ func groupByAddress(events []Event) []*mailbox {
 }
 
 func (s *Store) readUsers(ctx context.Context, mailboxes []*mailbox) error {
-	recent := &redis.ZRangeBy{Min: expiredScore(), Max: "+inf"}
+	recent := &redis.ZRangeBy{Min: expiredScore(complaintTTL), Max: "+inf"}
 
 	for batch := range slices.Chunk(mailboxes, lookupBatch) {
 		users := make([]*redis.ZSliceCmd, len(batch))
@@ -97,26 +98,26 @@ func (s *Store) readUsers(ctx context.Context, mailboxes []*mailbox) error {
 	return nil
 }
 
-// senders are the hashes of the addresses from which the gateway sends.
-type senders []string
+// senders maps the hash of each address from which the gateway sends to the time of its last email.
+type senders map[string]time.Time
 
-// include reports whether an address is one of the senders. It is also true if the address is "" or no senders are
-// known.
-func (s senders) include(address string) bool {
-	return address == "" || len(s) == 0 || slices.Contains(s, hashAddress(address))
+// include reports whether the gateway has used an event's sender within the event's window. It is also true if the
+// event names no sender, or no senders are known.
+func (s senders) include(e *Event) bool {
+	return e.Sender == "" || len(s) == 0 || time.Since(s[hashAddress(e.Sender)]) < e.window()
 }
 
 // readSenders returns the deployment's senders, and those senders of the events that belong to a workspace.
 func (s *Store) readSenders(ctx context.Context, events []Event) (senders, error) {
-	var used *redis.StringSliceCmd
-	ofWorkspace := map[string]*redis.IntCmd{}
+	var used *redis.ZSliceCmd
+	ofWorkspace := map[string]*redis.SliceCmd{}
 
 	err := s.pipeline(ctx, "read the senders of emails", func(p redisx.Pipeline) {
-		used = p.ZRevRangeByScore(ctx, s.sendersKey(), &redis.ZRangeBy{Min: expiredScore(), Max: "+inf"})
+		used = p.ZRangeWithScores(ctx, s.sendersKey(), 0, -1)
 
 		for _, e := range events {
 			if sender := hashAddress(e.Sender); ofWorkspace[sender] == nil && e.Sender != "" && e.Sender != s.d.Sender {
-				ofWorkspace[sender] = p.Exists(ctx, workspaceSenderFamily.Key(s.keys, sender))
+				ofWorkspace[sender] = p.MGet(ctx, workspaceSenderFamily.Key(s.keys, sender))
 			}
 		}
 	})
@@ -124,16 +125,27 @@ func (s *Store) readSenders(ctx context.Context, events []Event) (senders, error
 		return nil, err
 	}
 
-	all := used.Val()
-	for sender, exists := range ofWorkspace {
-		if exists.Val() > 0 {
-			all = append(all, sender)
+	all := senders{}
+	for _, z := range used.Val() {
+		sender, _ := z.Member.(string)
+		all[sender] = time.UnixMilli(int64(z.Score))
+	}
+
+	for sender, stored := range ofWorkspace {
+		text, _ := stored.Val()[0].(string)
+		ms, _ := strconv.ParseInt(text, 10, 64)
+		if ms == 1 { // release 0.14.0 stored no time, and kept the key for noteTTL
+			ms = time.Now().UnixMilli()
+		}
+
+		if ms > max(0, all[sender].UnixMilli()) {
+			all[sender] = time.UnixMilli(ms)
 		}
 	}
 
 	// Add this node's own sender address, which may be missing from Redis because release 0.6.0 did not record senders.
 	if s.d.Sender != "" {
-		all = append(all, hashAddress(s.d.Sender))
+		all[hashAddress(s.d.Sender)] = time.Now()
 	}
 
 	return all, nil
@@ -145,7 +157,7 @@ type sentMails struct {
 	// 0.6.0, which did not record Message-IDs.
 	byID map[[2]string]ownedMail
 	// untagged holds the hashed addresses that were sent an email without Herald's tag (see Deps.Tagged) within
-	// noteTTL.
+	// complaintTTL.
 	untagged map[string]bool
 }
 
@@ -177,7 +189,8 @@ func (s sentMails) claim(r *report) bool {
 
 	_, unrecorded := s.byID[[2]string{r.mailbox.address, ""}]
 
-	return unrecorded && ourMessageID.MatchString(bareMessageID(r.MessageID))
+	// A complaint can be about an email whose record has expired.
+	return (unrecorded || r.Complaint) && ourMessageID.MatchString(bareMessageID(r.MessageID))
 }
 
 // readMessageIDs reads the records of the emails that were sent to the mailboxes' users. Only an event that has
@@ -190,10 +203,10 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 
 	sent := sentMails{byID: map[[2]string]ownedMail{}, untagged: map[string]bool{}}
 	for batch := range slices.Chunk(userIDs, concurrentUsers) {
-		members := make([]*redis.ZSliceCmd, len(batch))
+		reads := make([]func() *notes, len(batch))
 		err := s.pipeline(ctx, "read the notes about emails", func(p redisx.Pipeline) {
 			for i, userID := range batch {
-				members[i] = p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
+				reads[i] = s.queueNotes(ctx, p, userID)
 			}
 		})
 		if err != nil {
@@ -201,7 +214,7 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 		}
 
 		for i, userID := range batch {
-			sent.add(userID, parseNotes(members[i].Val()))
+			sent.add(userID, reads[i]())
 		}
 	}
 
@@ -214,7 +227,7 @@ func (s sentMails) add(userID string, n *notes) {
 	}
 
 	for _, m := range n.untagged {
-		if time.Since(time.UnixMilli(m.at)) < noteTTL {
+		if time.Since(time.UnixMilli(m.at)) < complaintTTL {
 			s.untagged[m.address] = true
 		}
 	}

@@ -67,7 +67,7 @@ func TestWhichComplaintCounts(t *testing.T) {
 		"untagged":                        {Event{Untagged: true}, 0, false},
 		"untagged, with our id":           {Event{Untagged: true, MessageID: messageID("ana", 1)}, 0, true},
 		"untagged, as a recent email was": {Event{Untagged: true}, time.Hour, true},
-		"untagged, as an old email was":   {Event{Untagged: true}, noteTTL + time.Hour, false},
+		"untagged, as an old email was":   {Event{Untagged: true}, complaintTTL + time.Hour, false},
 		"campaign":                        {Event{Untagged: true, Campaign: true}, time.Hour, false},
 		"of a provider without tags":      {Event{}, 0, true},
 	} {

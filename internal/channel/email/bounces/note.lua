@@ -3,17 +3,16 @@
 -- old.
 --
 -- KEYS  1 the sorted set
--- ARGV  four arguments for each member: its score, the member, the highest score that counts as too old, and the set's
---       maximum size. The last two apply to the whole set, so the script reads them only for the first member.
+-- ARGV  five arguments for each member: its score, the member, the highest score that counts as too old, the set's
+--       maximum size, and its lifetime in ms. The last three apply to the whole set, so the script reads them only for
+--       the first member.
 -- Returns how many of the members are new.
 
---#settings LIFE
-
 local key = KEYS[1]
-local expired, limit = ARGV[3], ARGV[4] + 0
+local expired, limit, life = ARGV[3], ARGV[4] + 0, ARGV[5]
 
 local scored = {}
-for i = 1, #ARGV, 4 do
+for i = 1, #ARGV, 5 do
   table.insert(scored, ARGV[i])
   table.insert(scored, ARGV[i + 1])
 end
@@ -21,8 +20,8 @@ local added = redis.call('ZADD', key, unpack(scored))
 
 local left = redis.call('PTTL', key)
 -- Never shorten the key's life. redisx/lifetime.lua explains why.
-if left < LIFE then
-  redis.call('PEXPIRE', key, LIFE)
+if left < life + 0 then
+  redis.call('PEXPIRE', key, life)
 end
 
 local existed = left >= 0

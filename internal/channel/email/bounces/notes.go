@@ -29,7 +29,10 @@ const (
 	eventNote    = "e " // the hash of an event that has been handled
 	// addressNote is followed by the hash of an address at which the user was emailed, so that Erase can find the
 	// address's key. Its score is noteTTL in the future, so that trimming removes the other notes first.
-	addressNote   = "a "
+	addressNote = "a "
+	// lastMailNote is followed by the hash of an address, and by tagSuffix if the email had a tag. It is in summaryKey,
+	// and its score is the time of the last such email.
+	lastMailNote  = "l "
 	liftedNote    = "lifted"
 	complaintNote = "complaint"
 )
@@ -67,7 +70,7 @@ func hashMessageID(id string) string { return hash(bareMessageID(id))[:8] }
 
 func bareMessageID(id string) string { return strings.ToLower(strings.Trim(id, "<> ")) }
 
-// notes holds the parsed contents of notesKey: which emails a user was sent, and which bounces and complaints came
+// notes holds the parsed contents of notesKey and summaryKey: which emails a user was sent, and which bounces and complaints came
 // back.
 type notes struct {
 	mails      []mail // oldest first
@@ -82,7 +85,7 @@ func parseNotes(members []redis.Z) *notes {
 	n := &notes{messageIDs: map[mail]string{}, byProvider: map[string]mail{}, times: map[string]int64{}}
 	for _, z := range members {
 		note, _ := z.Member.(string)
-		n.times[note] = int64(z.Score)
+		n.times[note] = max(n.times[note], int64(z.Score)) // both keys have the complaintNote
 
 		var m mail
 		var id string
@@ -98,6 +101,8 @@ func parseNotes(members []redis.Z) *notes {
 			if !strings.HasSuffix(note, tagSuffix) {
 				n.untagged = append(n.untagged, m)
 			}
+		case strings.HasPrefix(note, lastMailNote) && !strings.HasSuffix(note, tagSuffix):
+			n.untagged = append(n.untagged, mail{address: strings.TrimPrefix(note, lastMailNote), at: int64(z.Score)})
 		case strings.HasPrefix(note, providerNote):
 			if _, err := fmt.Sscanf(note, providerNote+"%s "+mailFormat, &id, &m.address, &m.id, &m.at); err == nil {
 				n.byProvider[id] = m
@@ -108,12 +113,25 @@ func parseNotes(members []redis.Z) *notes {
 	return n
 }
 
+// queueNotes queues the reads of all of a user's notes. Call the result once the pipeline has run.
+func (s *Store) queueNotes(ctx context.Context, p redisx.Pipeline, userID string) func() *notes {
+	recent := p.ZRangeWithScores(ctx, s.notesKey(userID), 0, -1)
+	summary := p.ZRangeWithScores(ctx, s.summaryKey(userID), 0, -1)
+
+	return func() *notes { return parseNotes(append(recent.Val(), summary.Val()...)) }
+}
+
 // mailsTo returns the emails to a hashed address, oldest first.
 func (n *notes) mailsTo(address string) []mail {
 	return slices.DeleteFunc(slices.Clone(n.mails), func(m mail) bool { return m.address != address })
 }
 
 func (n *notes) has(note string) bool { return n.times[note] != 0 }
+
+// canBounce reports whether the user was emailed at a hashed address within noteTTL.
+func (n *notes) canBounce(address string) bool {
+	return n.times[addressNote+address] > time.Now().UnixMilli()
+}
 
 func (n *notes) add(note string) {
 	now := time.Now()
@@ -125,16 +143,18 @@ func dated(member string, at time.Time) redis.Z {
 	return redis.Z{Score: float64(at.UnixMilli()), Member: member}
 }
 
-// expiredScore returns the highest score of a member that is older than noteTTL.
-func expiredScore() string { return strconv.FormatInt(time.Now().Add(-noteTTL).UnixMilli(), 10) }
+// expiredScore returns the highest score of a member that is older than ttl.
+func expiredScore(ttl time.Duration) string {
+	return strconv.FormatInt(time.Now().Add(-ttl).UnixMilli(), 10)
+}
 
-// addAndTrim adds members to a sorted set, and removes those that are older than noteTTL or exceed limit.
-func addAndTrim(ctx context.Context, p redisx.Pipeline, key string, limit int64, members ...redis.Z) {
-	expired := expiredScore()
+// addAndTrim adds members to a sorted set, and removes those that are older than ttl or exceed limit.
+func addAndTrim(ctx context.Context, p redisx.Pipeline, key string, limit int64, ttl time.Duration, members ...redis.Z) {
+	expired := expiredScore(ttl)
 	for some := range slices.Chunk(members, maxNotes) { // Lua limits the number of arguments to a command
 		var rows []any
 		for _, z := range some {
-			rows = append(rows, z.Score, z.Member, expired, limit)
+			rows = append(rows, z.Score, z.Member, expired, limit, ttl.Milliseconds())
 		}
 
 		noteScript.Eval(ctx, p, []string{key}, rows...)
@@ -157,7 +177,7 @@ func (s *Store) writeOrErase(ctx context.Context, userID string, added []redis.Z
 	var contacts *redis.IntCmd
 	err := s.pipeline(ctx, "store a note about an email", func(p redisx.Pipeline) {
 		first(p)
-		addAndTrim(ctx, p, s.notesKey(userID), maxNotes, added...)
+		addAndTrim(ctx, p, s.notesKey(userID), maxNotes, noteTTL, added...)
 		contacts = p.Exists(ctx, s.d.Recipients.Keys.Contact(userID))
 	})
 	if err != nil || contacts.Val() > 0 {
@@ -173,10 +193,16 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 	m := mail{hashAddress(address), id, at.UnixMilli()}
 	added := []redis.Z{dated(m.sentNote(messageID, s.d.Tagged), at), dated(addressNote+m.address, at.Add(noteTTL))}
 
+	lastMail := lastMailNote + m.address
+	if s.d.Tagged {
+		lastMail += tagSuffix
+	}
+
 	erased, err := s.writeOrErase(ctx, userID, added, func(p redisx.Pipeline) {
-		addAndTrim(ctx, p, s.addressKey(m.address), maxUsers, dated(userID, at))
+		addAndTrim(ctx, p, s.summaryKey(userID), maxNotes, summaryTTL, dated(lastMail, at))
+		addAndTrim(ctx, p, s.addressKey(m.address), maxUsers, complaintTTL, dated(userID, at))
 		if s.d.Sender != "" {
-			addAndTrim(ctx, p, s.sendersKey(), maxSenders, dated(hashAddress(s.d.Sender), at))
+			addAndTrim(ctx, p, s.sendersKey(), maxSenders, complaintTTL, dated(hashAddress(s.d.Sender), at))
 		}
 	})
 	if erased {
@@ -189,7 +215,7 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 // SendingFrom records that an email is about to be sent with a workspace's own address in From.
 func (s *Store) SendingFrom(ctx context.Context, sender string) error {
 	return s.pipeline(ctx, "store the sender of an email", func(p redisx.Pipeline) {
-		p.Set(ctx, workspaceSenderFamily.Key(s.keys, hashAddress(sender)), 1, noteTTL)
+		p.Set(ctx, workspaceSenderFamily.Key(s.keys, hashAddress(sender)), time.Now().UnixMilli(), complaintTTL)
 	})
 }
 
@@ -207,16 +233,21 @@ func (s *Store) NotSent(ctx context.Context, userID, address, messageID string, 
 func (s *Store) Erase(ctx context.Context, userID string) error {
 	const operation = "erase the notes about emails"
 
-	var all *redis.StringSliceCmd
-	err := s.pipeline(ctx, operation, func(p redisx.Pipeline) { all = p.ZRange(ctx, s.notesKey(userID), 0, -1) })
-	if err != nil || len(all.Val()) == 0 {
+	var read func() *notes
+	err := s.pipeline(ctx, operation, func(p redisx.Pipeline) { read = s.queueNotes(ctx, p, userID) })
+	if err != nil {
 		return err
 	}
 
+	all := read().times
+	if len(all) == 0 {
+		return nil
+	}
+
 	err = s.pipeline(ctx, operation, func(p redisx.Pipeline) {
-		for _, note := range all.Val() {
-			if address, ok := strings.CutPrefix(note, addressNote); ok {
-				p.ZRem(ctx, s.addressKey(address), userID)
+		for note := range all {
+			if strings.HasPrefix(note, addressNote) || strings.HasPrefix(note, lastMailNote) {
+				p.ZRem(ctx, s.addressKey(strings.TrimSpace(note[len(addressNote):])), userID)
 			}
 		}
 	})
@@ -224,5 +255,5 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 		return err
 	}
 
-	return s.pipeline(ctx, operation, func(p redisx.Pipeline) { p.Unlink(ctx, s.notesKey(userID), s.strikeKey(userID)) })
+	return s.pipeline(ctx, operation, func(p redisx.Pipeline) { p.Unlink(ctx, s.notesKey(userID), s.summaryKey(userID), s.strikeKey(userID)) })
 }

@@ -10,7 +10,7 @@ import (
 var luaFiles embed.FS
 
 var (
-	lua = &redisx.Lua{Name: "bounces", Files: luaFiles, Defaults: redisx.Settings{"LIFE": noteTTL.Milliseconds()}}
+	lua = &redisx.Lua{Name: "bounces", Files: luaFiles}
 
 	// noteScript is run with EVAL instead of EVALSHA. It runs inside pipelines, which cannot load a script and retry
 	// after a NOSCRIPT error.
