@@ -694,6 +694,7 @@ paths:
 
         - Herald doesn't verify the address, but you get a warning if its domain has no dot.
         - Without `timezone`, emails use [the user's time zone](preferences.md#the-users-time-zone).
+          Quiet hours, paused days and digests keep the zone that the contact had.
         - If the user's address is [suppressed](bounces.md) after a bounce, saving a different
           address ends the suppression. Saving the same address again doesn't.
       security:
@@ -830,7 +831,7 @@ paths:
         '200':
           description: |
             Herald has stored the event, or has ignored it because it sent no email to that address
-            in the last 7 days.
+            in the last 7 days, or 90 days for a complaint.
           content:
             application/json:
               schema:
@@ -885,7 +886,7 @@ paths:
 
         | Status | Meaning |
         |---|---|
-        | 200 | Herald has stored the event. It also responds with 200 when it ignores a duplicate, or an event about an address that it hasn't emailed in the last 7 days. |
+        | 200 | Herald has stored the event. It also responds with 200 when it ignores a duplicate, or an event about an address that it hasn't emailed in the last 7 days, or 90 days for a complaint. |
         | 400 | The body isn't in this provider's format, or has more than 20,000 events. The gateway logs the reason. |
         | 401 | The secret is missing or wrong. Amazon SNS always gets one 401 before it sends the secret. The gateway logs a wrong secret at most once a minute. |
         | 404 | `HERALD_EMAIL_EVENTS_SECRET` isn't set, or the provider's name in the URL is wrong. |
@@ -913,13 +914,14 @@ paths:
         Herald treats an event as being about your other email in three cases. Such an event can
         suppress a dead address, but has no other effect.
 
-        - The event names a sender that Herald hasn't used in the last 7 days.
+        - The event names a sender that Herald hasn't used in the last 7 days, or 90 days for a
+          complaint.
         - The event is about a SendGrid or Resend campaign.
         - The event is from SendGrid, and has the `smtp-id` of a different email.
 
         To recognize its own email at SendGrid, a node that has the secret adds the tag
         `herald_sender` to `unique_args` in the `X-SMTPAPI` header. If you use a relay, it must pass
-        that header on. If all of Herald's email to an address in the last 7 days had the tag,
+        that header on. If all of Herald's email to an address in the last 90 days had the tag,
         Herald ignores a SendGrid spam report that has neither the tag nor Herald's `smtp-id`.
 
         Herald treats every other event as being about its own email.
@@ -937,7 +939,7 @@ paths:
         '200':
           description: |
             Herald has stored the event, or has ignored it because it sent no email to that address
-            in the last 7 days.
+            in the last 7 days, or 90 days for a complaint.
           content:
             application/json:
               schema: { type: object, required: [ok], properties: { ok: { const: true } } }
@@ -1290,6 +1292,9 @@ paths:
         Changes only the preferences that the body includes. Set a field to `null` to remove it. If
         you send `muted`, it replaces the whole list.
 
+        An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+        kinds that it covers. To end one, use `POST /users/{user}/resubscribe`.
+
         Herald applies concurrent updates one after another, so none of them is lost.
       security:
         - apiKey: [publish]
@@ -1362,6 +1367,9 @@ paths:
       description: |
         Changes only the preferences for this workspace that the body includes. Set a field to
         `null` to remove it.
+
+        An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+        kinds that it covers. To end one, use `POST /users/{user}/resubscribe`.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -7638,7 +7646,7 @@ components:
           examples:
             preferences:
               value:
-                muted: ['marketing.*']
+                channels: { 'marketing.*': { inbox: false } }
     PreferencesPatch:
       description: |
         The changes, as a JSON merge patch (RFC 7396) of the preferences. The `Content-Type` can
@@ -7652,7 +7660,7 @@ components:
           schema: { $ref: '#/components/schemas/PreferencesPatch' }
           examples:
             preferences:
-              value: { muted: ['marketing.*'], quietHours: null }
+              value: { channels: { 'marketing.*': { inbox: false } } }
     WorkspacePreferences:
       description: |
         A user's preferences for one workspace. Wherever they match a notification, they
@@ -7685,7 +7693,7 @@ components:
           schema: { $ref: '#/components/schemas/WorkspacePreferencesPatch' }
           examples:
             daily:
-              value: { emailSchedule: { 'comment.*': daily }, muted: null }
+              value: { emailSchedule: { 'comment.*': daily } }
     UpTo:
       required: true
       content:
@@ -8091,7 +8099,7 @@ components:
           examples:
             preferences:
               value:
-                muted: ['marketing.*']
+                channels: { 'marketing.*': { inbox: false } }
     StoredPreferences:
       description: |
         The user's preferences, without empty fields. If you have a kinds file, `kinds` has its
@@ -8714,9 +8722,9 @@ components:
           Responses use hours where possible, so `60m` becomes `1h`.
     Unsubscribed:
       description: |
-        The kinds or patterns that the user has unsubscribed from. Their email stays off until a
-        `PATCH` turns it on for exactly that pattern, or until a resubscribe. Herald ignores this
-        field in a write.
+        The kinds or patterns that the user has unsubscribed from. Their email stays off until
+        the user's own `PATCH` turns it on for exactly that pattern, or until a resubscribe. Herald
+        ignores this field in a write.
       type: array
       items: { $ref: '#/components/schemas/KindPattern' }
     EndedUnsubscribes:
@@ -10444,8 +10452,8 @@ components:
           invisible character. Herald checks this when you send a notification, save a contact,
           preferences, device or session, add a user to a topic, allow or deny a user, or erase a
           user.
-        - Your backend's `PATCH` turns a user's email on although they had unsubscribed or reported
-          spam, or a `PUT` tries to.
+        - Your backend's `PATCH` or `PUT` tries to turn on email from which the user has
+          unsubscribed.
       type: array
       items: { type: string }
     Skipped:

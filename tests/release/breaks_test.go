@@ -35,6 +35,8 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Turn on the append-only file for new deployments"},
 	{release: "0.14.0", step: "Expect a pause and a discard to cover webhook fallbacks"},
 	{release: "0.14.0", step: "Leave room in Redis for fetched preferences"},
+	{release: "0.14.0", step: "Resubscribe users instead of patching `email`"},
+	{release: "0.14.0", step: "Set the preference `timezone` after removing a contact's zone"},
 }
 
 // searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.

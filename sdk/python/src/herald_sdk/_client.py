@@ -1346,7 +1346,7 @@ class Herald:
         """Reports a permanent bounce or a spam complaint.
 
         Use it if Herald can't read your email provider's webhooks. Herald ignores the event if it
-        has sent no email to the address in the last seven days.
+        has sent no email to the address in the last seven days, or 90 days for a complaint.
 
         The API key needs the scope `publish`.
 

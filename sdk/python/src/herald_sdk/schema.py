@@ -665,8 +665,8 @@ class Preferences(TypedDict, total=False):
     `set_preferences` keeps the stored value. A workspace's preferences can't have it.
     """
     unsubscribed: list[str]
-    """The kind patterns that the user has unsubscribed from. Their email stays off until it is
-    turned on for exactly that pattern. This field is read-only.
+    """The kind patterns that the user has unsubscribed from. Their email stays off until the user
+    turns it on, or you resubscribe them. This field is read-only.
     """
     kinds: list[Kind]
     """The kinds in the kinds file. This field is read-only."""

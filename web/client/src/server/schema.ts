@@ -996,8 +996,8 @@ export interface Preferences {
    */
   linked?: Record<string, ChannelLink>;
   /**
-   * The kind patterns that the user has unsubscribed from. Their email stays off until it is turned
-   * on for exactly that pattern. This field is read-only.
+   * The kind patterns that the user has unsubscribed from. Their email stays off until the user
+   * turns it on, or you resubscribe them. This field is read-only.
    */
   unsubscribed?: string[];
   /** The kinds in the kinds file. This field is read-only. */
