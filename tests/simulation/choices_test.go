@@ -27,6 +27,7 @@ func (j *judge) judgeChoices() {
 			problems := []string{
 				j.wrongSwitch(before, c, subscribed), j.wrongWorkspaceSwitch(before, c, owned), j.wrongSchedule(c), j.wrongAdvice(c),
 				wrongWrite(before, c, owned), wrongRejection(before, c), wrongLink(before, c), wrongPause(before, c),
+				wrongResponse(before, c),
 			}
 
 			for _, problem := range problems {
@@ -153,12 +154,12 @@ func expectedLeaves(before preferences, write step) map[string]string {
 
 	maps.Copy(want, written)
 
-	// An unsubscribe lasts until a PATCH turns on email for its own pattern.
+	// An unsubscribe lasts until the user's own PATCH turns on email for its pattern.
 	var unsubscribed []string
 
 	for _, pattern := range before.Unsubscribed {
 		name := "/channels/" + pattern + "/email"
-		if want[name] != "true" || write.How == "PUT" {
+		if want[name] != "true" || write.keepsUnsubscribes() {
 			want[name] = "false"
 			unsubscribed = append(unsubscribed, pattern)
 		}
@@ -175,7 +176,7 @@ func (p person) keepUnsubscribeFromAll(write step, want, got map[string]string) 
 	const name = "/channels/*/email"
 
 	workspace := write.Workspace
-	patched := want[name] != "" && write.How == "PATCH"
+	patched := want[name] != "" && !write.keepsUnsubscribes()
 
 	if patched || leavesOf(p.layer(workspace))[name] != "false" {
 		return
@@ -187,11 +188,7 @@ func (p person) keepUnsubscribeFromAll(write step, want, got map[string]string) 
 	}
 }
 
-func lacksZone(body string) bool {
-	hours := preferencesIn(body).QuietHours
-
-	return hours.From != "" && hours.Timezone == ""
-}
+func lacksZone(body string) bool { return preferencesIn(body).QuietHours.lackZone() }
 
 // wrongRejection checks that new quiet hours without a zone are rejected exactly if the gateway has none for the user.
 func wrongRejection(before person, c change) string {
@@ -215,19 +212,55 @@ func wrongRejection(before person, c change) string {
 	return ""
 }
 
-// allowIgnoredSwitches lets a PUT ignore the switches that would turn on email after an unsubscribe. wrongSwitch checks
-// that it has.
+// allowIgnoredSwitches lets a write ignore the switches that would turn on email after an unsubscribe, and no others.
+// wrongSwitch checks that it has.
 func (p person) allowIgnoredSwitches(write step, want, got map[string]string) {
-	if write.How != "PUT" || !p.HasUnsubscribed {
+	if !write.keepsUnsubscribes() {
 		return
 	}
 
-	for name, value := range want {
-		if strings.HasSuffix(name, "/email") && value == "true" {
+	for _, pattern := range write.optIns() {
+		name := "/channels/" + pattern + "/email"
+		if want[name] == "true" && p.mayHaveUnsubscribed(pattern, write.Workspace) {
 			want[name] = got[name]
 		}
 	}
 }
+
+// mayHaveUnsubscribed reports whether an unsubscribe may cover a pattern, in general or in a workspace.
+func (p person) mayHaveUnsubscribed(pattern, workspace string) bool {
+	return slices.ContainsFunc([]preferences{p.General, p.layer(workspace)}, func(layer preferences) bool {
+		on, set := layer.Channels["*"]["email"]
+
+		return (p.HasUnsubscribed && set && !on) || matchesAny(layer.Unsubscribed, pattern)
+	})
+}
+
+// wrongResponse checks that a backend which tries to end an unsubscribe is told about the route that does.
+func wrongResponse(before person, c change) string {
+	if c.Step.Do != prefer || !c.Step.Backend || c.Refused || c.Referred {
+		return ""
+	}
+
+	for _, pattern := range c.Step.optIns() {
+		covers := func(s scope) bool { return s.covers(pattern, c.Step.Workspace) }
+		if slices.ContainsFunc(before.Unsubscribes, covers) {
+			return "the response does not name the route for resubscribing"
+		}
+	}
+
+	return ""
+}
+
+// optIns returns the patterns for which a write turns on email.
+func (s step) optIns() []string {
+	channels := preferencesIn(s.Body).Channels
+
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(channels)), func(pattern string) bool { return !channels[pattern]["email"] })
+}
+
+// keepsUnsubscribes reports whether a write cannot end an unsubscribe. Only the user's own PATCH can.
+func (s step) keepsUnsubscribes() bool { return s.Backend || s.How == "PUT" }
 
 func (s step) isBackendPut() bool { return s.Backend && s.How == "PUT" }
 

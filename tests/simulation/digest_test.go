@@ -1,9 +1,22 @@
 package simulation
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // digestLines is how many items a digest lists. It counts the others.
 const digestLines = 50
+
+// maxTextEvents is how many events a text can show in a life with setup.ShortSMS.
+const maxTextEvents = 2
+
+func exceedsTextLimit(body string) bool {
+	found := tracesIn(body)
+	maps.DeleteFunc(found, func(event int, _ []int) bool { return !found.shows(event) })
+
+	return len(found) > maxTextEvents
+}
 
 // full reports whether a message may have had no room for another item.
 func (j *judge) full(index int) bool {
@@ -74,7 +87,12 @@ func (j *judge) judgeCounted(n *notice, channel string) {
 }
 
 // judgeQuietDigests checks that the messages which came due in the same quiet hours arrive as one.
+// A digest that gets 413 is split instead.
 func (j *judge) judgeQuietDigests(channel string) {
+	if channel == "sms" && j.ShortSMS {
+		return
+	}
+
 	held := slices.DeleteFunc(slices.Clone(j.notices), func(n *notice) bool {
 		alone := len(n.peers)+len(n.resends) == 0
 

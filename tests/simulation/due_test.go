@@ -82,7 +82,7 @@ func (j *judge) checks(n *notice, channel string, s span) []span {
 	return found
 }
 
-// clockEnds returns the earliest time at which n is due. Events of a group with the same kind,
+// clockEnds returns the earliest time at which n is due. Events of a group with the same
 // fallback and urgency share the first one's clock (docs/groups.md).
 func (j *judge) clockEnds(n *notice, channel string) time.Time {
 	due := n.due(channel).From
@@ -97,7 +97,7 @@ func (j *judge) clockEnds(n *notice, channel string) time.Time {
 }
 
 func (n *notice) resembles(o *notice) bool {
-	return n.Kind == o.Kind && n.Urgency == o.Urgency && reflect.DeepEqual(n.steps, o.steps)
+	return n.Urgency == o.Urgency && reflect.DeepEqual(n.steps, o.steps)
 }
 
 // urgent says whether n passes quiet hours and schedules. Another event may raise its group's urgency.

@@ -44,7 +44,7 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 	held := func(condition func(person) bool) verdict { return h.held(n.user, s, condition) }
 
 	found := excuses{
-		"muted":       held(func(p person) bool { return p.muted(h.setup, n.event) }),
+		"muted":       h.muted(n, channel, s),
 		"turned_off":  held(func(p person) bool { return !p.wants(h.setup, n.Kind, n.Workspace, channel) }),
 		"no_receiver": held(func(p person) bool { return len(p.receivers(n.user, channel)) == 0 }),
 		"read":        n.was(s, "read"),
@@ -93,7 +93,7 @@ func (h *history) excuses(n *notice, channel string, s span) excuses {
 		found["suppressed"] = max(found["rejected"], h.held(n.user, since, func(p person) bool { return p.Suppressed }))
 	}
 
-	if channel != "webhook" && !n.isResend() {
+	if !n.isResend() {
 		found["discarded"] = h.discarded(n, channel, s)
 	}
 

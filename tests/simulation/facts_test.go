@@ -214,14 +214,14 @@ func (n *notice) coveredBy(e entry) verdict {
 	return v
 }
 
-// ackedWith says whether the ack of n's item counts for n, as it does for the events of the item's
-// kind (docs/groups.md). After a recall, the item has the id of an event that it does not show.
+// ackedWith says whether the ack of n's item counts for n, as it does for all of the item's events
+// (docs/groups.md). After a recall, the item has the id of an event that it does not show.
 func (n *notice) ackedWith(e entry) verdict {
 	if slices.ContainsFunc(n.peers, func(o *notice) bool { return o.was(e.span, "recalled") != no }) {
 		return maybe
 	}
 
-	return verdictOf(n.Kind == e.Items[0].Kind)
+	return yes
 }
 
 // ackFact returns what an ack means for n. It stops counting when the later event that it was for is recalled.
@@ -309,7 +309,7 @@ func (n *notice) learnAcks(h *history) {
 		}
 
 		for _, o := range n.followers(closed.To) {
-			if o.Kind == n.Kind && o.born.overlaps(open) {
+			if o.born.overlaps(open) {
 				learn(span{later(o.born.From, opened.From), never}, false)
 			}
 		}

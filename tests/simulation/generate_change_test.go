@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -105,6 +106,7 @@ func (g *generator) backendPut(user, workspace string) step {
 }
 
 // lostWeekScene keeps a digest from being sent until the retention has removed its first notification.
+// Another user then complains about an old email.
 func (g *generator) lostWeekScene() {
 	g.undo()
 	g.add(step{Do: repair})
@@ -114,6 +116,7 @@ func (g *generator) lostWeekScene() {
 
 	g.add(step{Do: publish, Event: e}, step{Do: wait, Wait: 3 * time.Minute})
 	g.add(step{Do: restart, Wait: 7*day + time.Hour}, step{Do: publish, Event: e})
+	g.add(step{Do: complain, User: g.users[1]})
 }
 
 // alerts replaces a notification before it is due, while something may hold it, and after its message. Another
@@ -178,13 +181,63 @@ func (u *guest) discardedRun() {
 	run(afterDue, heldEvents+1)
 
 	u.do(afterDue, step{Do: discard, How: "span", Kind: e.Kind, Target: flood[0], Last: flood[2]})
-	u.do(afterDue, step{Do: recall, How: "thing", About: e.About, Target: pick(u.generator, flood...)})
+
+	target := pick(u.generator, flood...)
+	byRef := step{Do: recall, How: "thing", About: e.About, Target: target}
+	u.do(afterDue, pick(u.generator, byRef, step{Do: recall, How: "id", Target: target}))
 	u.stopAt(afterward)
 }
 
 // loseApp makes the app fail to return her preferences. When it responds again, it may have muted everything.
 func (u *guest) loseApp(start, end time.Duration) {
-	u.do(start, step{Do: preferInApp, How: "fail"})
+	if u.chance(70) {
+		u.loseAppAfterMute(start)
+	} else {
+		u.do(start, step{Do: preferInApp, How: "fail"})
+	}
+
 	u.do(end+justAfter, step{Do: preferInApp, Body: pick(u.generator, `{}`, `{}`, `{"muted":["*"]}`)})
 	u.waitsUntil(end)
+}
+
+// loseAppAfterMute lets the gateway fetch a mute before the app goes down. The mute covers a notification that is
+// already stored, and one that is published when the cache is no longer fresh.
+func (u *guest) loseAppAfterMute(start time.Duration) {
+	e := u.event()
+	e.Kind = pick(u.generator, "alarm", "alarm", "receipt")
+	e.Urgency = pick(u.generator, "", "high")
+	e.Fallback.After = 10 * time.Minute
+	e.Fallback.Via = append(slices.DeleteFunc(slices.Clone(u.via), func(channel string) bool { return channel == "webhook" }), "webhook")
+
+	u.publish(0, e)
+	u.do(0, step{Do: preferInApp, Body: fmt.Sprintf(`{"muted":[%q]}`, e.Kind)})
+	u.publish(0, e) // which makes the gateway fetch the mute
+	u.do(start, step{Do: preferInApp, How: "down"})
+
+	if u.chance(25) {
+		u.do(afterward, step{Do: preferInApp, How: "fail"})
+	}
+
+	u.publish(afterward, e)
+}
+
+// addRefusals lets a backend try to end unsubscribes with a PATCH, and lets an app reject long texts. It has its own
+// random numbers, and adds no wait.
+func (g *generator) addRefusals(seed uint64) {
+	g.Rand = rand.New(rand.NewPCG(seed, 12))
+	g.ShortSMS = g.SMS && !g.Limits && g.chance(60)
+
+	for _, s := range slices.Clone(g.Steps) {
+		if s.Do == complain || (s.Do == unsubscribe && g.chance(30)) {
+			g.insertAfter(s.ID, 0, g.backendOptIn(s.User, pick(g, kinds[:2]...)))
+		}
+	}
+}
+
+// backendOptIn returns a PATCH that turns on email for a kind, whatever the user has said, and makes another change.
+func (g *generator) backendOptIn(user, kind string) step {
+	body := encode(object{"channels": object{g.pattern(kind): object{"email": true}, "tips": object{"mobile": false}}})
+	workspace := pick(g, "", "", workspaces[0], workspaces[1])
+
+	return step{Do: prefer, How: "PATCH", Backend: true, User: user, Workspace: workspace, Body: string(body)}
 }

@@ -45,7 +45,7 @@ func (g *generator) emailScenes(seed uint64) {
 	pick(g, scenes...)()
 }
 
-// skippedRunScene has a run of comments that are turned off or discarded, between the mentions of a group.
+// skippedRunScene has a run of comments that are turned off or discarded, between mentions with the same group key.
 func (g *generator) skippedRunScene() {
 	g.base.Group = "thread"
 	g.base.Padding = pick(g, 0, longText)
@@ -71,7 +71,7 @@ func (g *generator) skippedRunScene() {
 	g.publish(mention)
 }
 
-// scheduledGroupScene has a mention in a group, followed by comments that the reader wants daily or weekly.
+// scheduledGroupScene has a mention, followed by comments with its group key that the reader wants daily or weekly.
 func (g *generator) scheduledGroupScene() {
 	schedules := object{kinds[0]: pick(g, "daily", "daily", "weekly"), kinds[1]: "immediate"}
 	g.patch(step{Do: prefer, User: g.users[0]}, "emailSchedule", schedules, g.base)

@@ -153,6 +153,7 @@ func (u *guest) rewrites() {
 
 	if u.chance(60) {
 		u.do(afterDue, step{Do: unsubscribe, How: pick(u.generator, "kind", "kind", "all")})
+		u.do(afterDue, u.backendOptIn(u.name, urgent.Kind))
 	}
 
 	switches := object{"news": object{"email": false}}
@@ -297,7 +298,7 @@ func (u *guest) likes() {
 	oldestOfLast := ids[max(0, count-heldEvents)]
 
 	for range u.IntN(3) {
-		target := pick(u.generator, ids[0], oldestOfLast, ids[count-1], pick(u.generator, ids...))
+		target := pick(u.generator, ids[0], ids[1], oldestOfLast, ids[count-1], pick(u.generator, ids...))
 		change := step{Do: recall, How: "id", Target: target}
 
 		switch pick(u.generator, "id", "id", "ref", "ref", "edit") {
@@ -316,7 +317,7 @@ func (u *guest) likes() {
 	u.stopAt(afterward)
 }
 
-// timers sends a group whose events share a timer, have their own or have none.
+// timers sends a group whose events share a timer, have their own or have none. Another kind uses its key.
 func (u *guest) timers() {
 	e := u.groupEvent()
 
@@ -364,9 +365,8 @@ func (u *guest) urgentEvent() {
 func (u *guest) newGroup() {
 	e := u.groupEvent()
 	third := e
-	third.Kind = pick(u.generator, e.Kind, e.Kind+".other", e.Kind+".other")
 
-	reason := pick(u.generator, "ttl", "ttl", "buttons", "buttons", "answered", "read", "archived", "workspace")
+	reason := pick(u.generator, "ttl", "ttl", "kind", "kind", "buttons", "answered", "read", "archived", "workspace")
 	e.Buttons = reason == "buttons" || reason == "answered"
 
 	u.publish(0, e)
@@ -375,6 +375,8 @@ func (u *guest) newGroup() {
 	switch reason {
 	case "ttl":
 		third.TTL = pick(u.generator, 30*time.Second, briefLife)
+	case "kind":
+		third.Kind += ".other"
 	case "workspace":
 		third.Workspace = workspaces[1]
 	case "answered", "read", "archived":

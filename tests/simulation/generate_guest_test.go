@@ -75,6 +75,12 @@ func (g *generator) guestScene(seed uint64) {
 		u.receive()
 	}
 
+	// The first guest's last email is days old if another guest has had a long hold.
+	end := slices.Max(slices.Collect(maps.Keys(plan)))
+	first := &guest{generator: g, schedule: plan, lastID: &lastID, name: guests[0]}
+	first.do(end, step{Do: complain})
+	first.do(end, g.backendOptIn(first.name, kinds[1]))
+
 	for _, at := range slices.Sorted(maps.Keys(plan)) {
 		if at > 0 {
 			lastID++
@@ -214,8 +220,8 @@ func (u *guest) keepQuiet(start, end time.Duration) {
 		u.choose(start, "PATCH", hours)
 	}
 
-	if zone == nil && u.chance(25) {
-		u.do(afterward, step{Do: setAddress, Body: pick(u.generator, "UTC", "Asia/Tokyo", "-05:00")})
+	if zone == nil && u.chance(50) {
+		u.do(afterward, step{Do: setAddress, Body: pick(u.generator, "", "", "", "UTC", "Asia/Tokyo", "-05:00")})
 	}
 
 	u.waitsUntil(end)

@@ -143,7 +143,7 @@ func (g *generator) publishThread() {
 }
 
 // contrastScene has pairs that differ in one respect, and little else that would excuse them: a workspace whose
-// preferences contradict the general ones, and two kinds in a group of which a mark covers only the second.
+// preferences contradict the general ones, and two kinds with one group key, of which a mark covers only the second.
 func (g *generator) contrastScene() {
 	g.undo()
 	g.pending = nil

@@ -94,6 +94,7 @@ func generate(seed uint64, scenes int, cluster, kills bool) life {
 	if isCurrent() {
 		g.addBookings(seed)
 		g.addChanges(seed)
+		g.addRefusals(seed)
 	}
 
 	if hasGuests(seed) {
@@ -219,7 +220,13 @@ func (g *generator) variant() event {
 	e.Twice = g.chance(10)
 	e.Buttons = g.uses("buttons", 15)
 
-	if g.chance(45) {
+	// Another kind starts another group, so a group's events mostly keep theirs.
+	otherKinds := 45
+	if e.Group != "" {
+		otherKinds = 20
+	}
+
+	if g.chance(otherKinds) {
 		e.Kind = other.Kind
 	}
 

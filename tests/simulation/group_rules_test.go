@@ -101,7 +101,8 @@ func (j *judge) judgeActors(n *notice, i item, s span) {
 	}
 }
 
-// judgeMissedRecalls checks that a recall by ID finds every event that its group keeps.
+// judgeMissedRecalls checks that a recall by ID finds its event, even if the group only counts it.
+// That holds for the first 1,000 events of a group, and no life has more.
 func (j *judge) judgeMissedRecalls() {
 	for _, e := range j.Entries {
 		if e.Do != missedRecall {
@@ -109,7 +110,7 @@ func (j *judge) judgeMissedRecalls() {
 		}
 
 		for _, n := range j.notices {
-			if n.id == e.Target && n.user == e.User && !n.background() && n.inBell(e.span) == yes && !n.mayBeDropped(e.To) {
+			if n.id == e.Target && n.user == e.User && !n.background() && n.inBell(e.span) == yes {
 				j.blame("missed recall", n, "got 404 at %s", clock(e.To))
 			}
 		}
@@ -186,9 +187,8 @@ func (j *judge) belongsInMessage(index int, n *notice) bool {
 
 	waitsLonger := func(o *notice) bool {
 		period := slices.Max(j.schedules(n, life))
-		exempt := o.Urgency == "high" || j.locked(o.Kind, "email")
 
-		return period > slices.Min(j.schedules(o, life)) || (period > 0 && exempt)
+		return period > slices.Min(j.schedules(o, life)) || (period > 0 && o.Urgency == "high")
 	}
 
 	listed := n.asksFor("email") || len(j.items[index]) == 1

@@ -72,20 +72,11 @@ func (n *notice) admits(o *notice) verdict {
 	return min(v, alive)
 }
 
-// harms says whether n, by joining, would end an earlier event, or take the buttons of one of another kind.
+// harms says whether n, by joining, would end an earlier event.
 func (n *notice) harms(held *notice) verdict {
-	buttons := min(verdictOf(held.Buttons && n.Kind != held.Kind), yes-held.was(n.born, "answered"))
-
-	// Events in between may have taken its buttons.
-	for _, p := range held.followers(n.born.To) {
-		if p != n && p.before(n) != no {
-			buttons = min(buttons, maybe)
-		}
-	}
-
 	present := max(maybe, yes-held.was(n.born, "recalled"))
 
-	return min(present, max(buttons, n.endsBefore(held)))
+	return min(present, n.endsBefore(held))
 }
 
 // An event still joins a group if it ends a tenth of its ttl before an earlier one, within these limits.
@@ -173,7 +164,7 @@ func learnWholeRecall(h *history, e entry, all []*notice) {
 		before := span{e.From, e.From}.add(-1)
 		found := max(maybe, n.inBell(before))
 
-		if e.Unsure || n.mayBeDropped(done.To) {
+		if e.Unsure {
 			found = maybe
 		}
 

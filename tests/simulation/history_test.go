@@ -96,6 +96,7 @@ type entry struct {
 	Warned    bool
 	Finished  bool // the response to a broadcast's edit or recall says that all copies have followed
 	Refused   bool // a resend got 404, or a write of preferences got 400
+	Referred  bool // the response to a write of preferences names the route for resubscribing
 	Unsure    bool // a first attempt got 503, so the response may not tell what happened
 
 	Listed    map[string][]string // by user: the scheduled IDs with a publish's scheduleKey, just after it
@@ -115,7 +116,8 @@ type change struct {
 	person
 	Step step
 
-	Refused bool // the write got 400
+	Refused  bool // the write got 400
+	Referred bool // see entry
 }
 
 // A rest is a wait until the gateway had done all that was due, and what everybody saw afterwards.
@@ -242,7 +244,7 @@ func (h *history) throttled(channel string, s span) bool {
 
 // throttles reports whether a throttle applies to a channel.
 func (s step) throttles(channel string) bool {
-	return s.How == "pause" || channel == "email" || (s.How == "hold" && channel != "webhook")
+	return s.How != "rate" || channel == "email"
 }
 
 // delayed reports whether a message may have had to wait in its channel's queue beyond the end of s.
@@ -394,11 +396,11 @@ func (h *history) settings(user string, s span) []person {
 
 	found := []person{{}}
 	if first > 0 {
-		found[0] = changes[first-1].person
+		found = changes[first-1].during(s)
 	}
 
 	for i := first; i < len(changes) && !changes[i].From.After(s.To); i++ {
-		found = append(found, changes[i].person)
+		found = append(found, changes[i].during(s)...)
 	}
 
 	return found
@@ -417,8 +419,7 @@ func (h *history) held(user string, s span, condition func(person) bool) verdict
 func (h *history) quiet(user string, s span) verdict {
 	var verdicts []verdict
 	for _, p := range h.settings(user, s) {
-		zone := p.digestZone()
-		verdicts = append(verdicts, max(p.General.QuietHours.during(s, zone), p.App.QuietHours.during(s, zone)))
+		verdicts = append(verdicts, max(p.General.QuietHours.during(s, p.quietZone()), p.App.QuietHours.during(s, p.digestZone())))
 	}
 
 	return agreed(verdicts)

@@ -335,7 +335,7 @@ func (j *judge) carries(index int, n *notice) bool {
 	listsEvents := m.Channel == "email" && len(j.items[index]) == 1
 
 	if n.buried(m.At) {
-		return slices.ContainsFunc(n.peers, func(o *notice) bool { return shown(o) && (!listsEvents || o.Kind == n.Kind) })
+		return slices.ContainsFunc(n.peers, shown)
 	}
 
 	return !listsEvents && slices.ContainsFunc(n.followers(m.At), shown)
@@ -382,8 +382,7 @@ func (j *judge) judgeMessage(index int) {
 		}
 
 		for _, n := range item {
-			resent := func(o *notice) bool { return o.isResend() && o.Kind == n.Kind }
-			if slices.ContainsFunc(j.causes[line{index, n.id}], resent) {
+			if slices.ContainsFunc(j.causes[line{index, n.id}], (*notice).isResend) {
 				n = n.asResend(m.Channel, n.born) // less excuses a resend than a fallback
 			}
 
@@ -540,10 +539,6 @@ func (j *judge) judgeLine(index int, n *notice, decided span) {
 		j.blame("excused line ("+excused[0]+")", n, "%s in a group, but was excused: %v", came, excused)
 	}
 
-	if j.waitsForSchedule(index, n) {
-		j.blame("early line", n, "%s with an earlier event of its group, but had to wait for her daily or weekly email", came)
-	}
-
 	for _, version := range m.Traces[n.id] {
 		if n.outdated(version, decided) {
 			j.blame("outdated", n, "%s with the text %s", came, textOf(n.id, version))
@@ -554,30 +549,6 @@ func (j *judge) judgeLine(index int, n *notice, decided span) {
 	if hers == no {
 		j.blame("wrong receiver", n, "%s to %s, which was no longer hers", came, m.To)
 	}
-}
-
-// waitsForSchedule reports whether an email had to leave n for the reader's daily or weekly one, because n arrived later
-// than the events that were due, and those have a shorter schedule (docs/groups.md).
-func (j *judge) waitsForSchedule(index int, n *notice) bool {
-	m := j.Messages[index]
-	life := span{n.born.From, m.At}
-
-	exempt := n.isResend() || n.Urgency == "high" || j.locked(n.Kind, "email")
-	if m.Channel != "email" || !n.asksFor("email") || exempt {
-		return false
-	}
-
-	// An event that is no longer pending may be quoted.
-	if j.shown(n, "email", life) != index || j.doubt(n, "email", life) != "" {
-		return false
-	}
-
-	shortest := slices.Min(j.schedules(n, life))
-	mayTakeAlong := func(cause *notice) bool {
-		return cause == n || cause.isResend() || cause.before(n) != yes || slices.Max(j.schedules(cause, life)) >= shortest
-	}
-
-	return !slices.ContainsFunc(j.causes[line{index, n.id}], mayTakeAlong)
 }
 
 // schedules returns the periods of the schedules that n may have had during s, with 0 for none.

@@ -134,6 +134,7 @@ func shortLives() map[string][]step {
 	}
 	single := func(e *event) { e.Group = "" }
 	mention := func(e *event) { e.Kind = "mention" }
+	ownTimer := func(e *event) { e.Urgency = "low" }
 	unlessAcked := func(e *event) { e.Fallback.Unless = "acked" }
 	muting := func(kind string) step {
 		return step{Do: prefer, How: "PATCH", User: "ana", Body: `{"muted":["` + kind + `"]}`}
@@ -144,7 +145,7 @@ func shortLives() map[string][]step {
 
 	return map[string][]step{
 		"resend before an earlier fallback is due": {
-			comment(mention, webhook), comment(), {Do: resend, Target: 2, User: "ana", Channel: "webhook"},
+			comment(webhook), comment(), {Do: resend, Target: 2, User: "ana", Channel: "webhook"},
 		},
 		"urgent event joins a postponed window that is empty": {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"quietHours":{"from":"12:00","to":"20:00","timezone":"UTC"}}`},
@@ -159,18 +160,18 @@ func shortLives() map[string][]step {
 			{Do: setAddress, User: "ana"}, {Do: outage, How: "busy", Channel: "email"}, untilDue,
 		},
 		"digest bounces after an event was resent": {
-			comment(single), comment(digest), untilDue, on(resend, "", 2), {Do: checkpoint}, comment(digest, mention),
+			comment(single), comment(digest), untilDue, on(resend, "", 2), {Do: checkpoint}, comment(digest, ownTimer),
 			comment(digest, single), untilDue, {Do: wait, Wait: 2 * time.Hour}, on(bounce, "", 0),
 		},
 		"recall of the resent event": {
-			comment(mention), comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 2), on(recall, "id", 2), {Do: checkpoint},
+			comment(ownTimer), comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 2), on(recall, "id", 2), {Do: checkpoint},
 		},
 		"event that a webhook has quoted is shown again": {comment(), comment(webhook), untilDue, on(recall, "id", 2)},
-		"event that a resend has left out is shown again": {
-			comment(mention), comment(), muting("mention"), untilDue, on(resend, "", 2), {Do: checkpoint}, on(recall, "id", 2),
+		"discarded event is shown again after a resend": {
+			comment(), {Do: discard, Kind: "comment.new"}, comment(), untilDue, on(resend, "", 3), {Do: checkpoint}, on(recall, "id", 3),
 		},
 		"retried webhook is left with what it has quoted": {
-			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), untilDue, on(recall, "id", 2), {Do: checkpoint},
+			{Do: outage, Channel: "webhook"}, comment(webhook), comment(), untilDue, on(recall, "id", 2), {Do: checkpoint},
 		},
 		"event is shown again after a skipped webhook": {
 			{Do: outage, Channel: "webhook"}, comment(), comment(webhook), untilDue, on(recall, "id", 3), {Do: checkpoint},
@@ -181,14 +182,8 @@ func shortLives() map[string][]step {
 		"event on another channel is shown again": {
 			comment(webhook), comment(unlessAcked), on(mark, "acked", 2), untilDue, on(recall, "id", 2),
 		},
-		"retried webhook leaves out its head": {
-			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(webhook), untilDue, muting("comment.new"), {Do: checkpoint},
-		},
-		"retried webhook leaves out what it only showed": {
-			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), comment(), untilDue, muting("comment.new"), {Do: checkpoint},
-		},
-		"retried webhook is owed to nothing that it shows": {
-			{Do: outage, Channel: "webhook"}, comment(webhook, mention), comment(), comment(), untilDue, muting("mention"), {Do: checkpoint},
+		"retried webhook is muted with what it only showed": {
+			{Do: outage, Channel: "webhook"}, comment(webhook), comment(), comment(), untilDue, muting("comment.new"), {Do: checkpoint},
 		},
 		"group expires after an event was seen": {
 			comment(unlessAcked), on(mark, "seen", 1), comment(func(e *event) { e.TTL = time.Hour }),
@@ -197,11 +192,11 @@ func shortLives() map[string][]step {
 			comment(func(e *event) { e.Fallback = fallback{} }), comment(unlessAcked), on(mark, "acked", 2), untilDue, on(recall, "id", 2),
 		},
 		"retried message ends before the digest of its head": {
-			{Do: outage, How: "busy", Channel: "email"}, comment(mention), comment(digest), untilDue,
+			{Do: outage, How: "busy", Channel: "email"}, comment(), comment(digest), untilDue,
 			on(recall, "id", 2), untilDue, {Do: repair}, {Do: wait, Wait: 21 * time.Minute}, {Do: wait, Wait: time.Minute},
 		},
 		"read position between an event and its item": {comment(), comment(single), comment(), on(mark, "readUpTo", 2)},
-		"another kind joins after an ack":             {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
+		"another kind follows an ack":                 {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
 		"recall of a later event during a resend": {
 			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
 		},
@@ -241,7 +236,7 @@ func shortLives() map[string][]step {
 			{Do: outage, How: "busy", Channel: "email"}, comment(single, func(e *event) { e.Email = true }), on(resend, "", 2),
 			{Do: checkpoint}, {Do: discard, Kind: "comment.new"}, pause(time.Minute), pause(time.Minute),
 		},
-		"skipped events lie between two mentions": {
+		"skipped comments share the key of two mentions": {
 			{Do: prefer, How: "PATCH", User: "ana", Body: `{"channels":{"comment.new":{"email":false}}}`},
 			comment(mention), comment(), comment(), comment(), comment(), comment(), comment(mention),
 		},

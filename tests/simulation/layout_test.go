@@ -179,10 +179,10 @@ func (j *judge) judgeCounts() {
 }
 
 // judgePushedOut checks that skipped events have not taken the place of n, which was owed by r. A group keeps the
-// oldest waiting event of each kind, and its email has room for heldEvents (docs/groups.md).
+// oldest waiting event, and its email has room for heldEvents (docs/groups.md).
 func (j *judge) judgePushedOut(n *notice, r *rest) {
 	showing, counting := j.emailsFor(n, r)
-	older := func(o *notice) bool { return o.Kind == n.Kind && o.before(n) != no }
+	older := func(o *notice) bool { return o.before(n) != no }
 
 	if len(showing) > 0 || len(counting) == 0 || n.isResend() || slices.ContainsFunc(n.peers, older) {
 		return

@@ -211,29 +211,13 @@ func (h *history) mayReachLimit(n *notice, channel string) bool {
 	return false
 }
 
-// flowOf returns the events whose messages may count toward the same limit as n's. A group's message may count for any
-// of its kinds.
+// flowOf returns the events whose messages may count toward the same limit as n's.
 func (h *history) flowOf(n *notice) []int {
 	var ids []int
 
-	mayBeHers := func(e *entry) bool {
+	for _, e := range h.entriesOf(publish) {
 		addressed := e.Event.Topics != nil || slices.Contains(e.Event.Users, n.user)
-
-		return e.Do == publish && addressed && e.Event.Workspace == n.Workspace
-	}
-
-	groups := map[[2]string]bool{}
-
-	for i := range h.Entries {
-		e := &h.Entries[i]
-		if mayBeHers(e) && e.Event.Kind == n.Kind && e.Event.Group != "" {
-			groups[[2]string{e.Event.Group, e.Event.About}] = true
-		}
-	}
-
-	for i := range h.Entries {
-		e := &h.Entries[i]
-		if mayBeHers(e) && (e.Event.Kind == n.Kind || groups[[2]string{e.Event.Group, e.Event.About}]) {
+		if addressed && e.Event.Workspace == n.Workspace && e.Event.Kind == n.Kind {
 			ids = append(ids, e.ID)
 		}
 	}
@@ -298,12 +282,9 @@ func (j *judge) ofOneFlow(index int) bool {
 		return false
 	}
 
-	// Only an email lists a group's earlier events. Another message may be sent for an event that it does not show.
-	inOtherFlow := func(n *notice) bool { return n.Kind != events[0].Kind || n.Workspace != events[0].Workspace }
-
 	return !slices.ContainsFunc(events, func(n *notice) bool {
 		resent := slices.ContainsFunc(j.causes[line{index, n.id}], (*notice).isResend)
-		otherFlow := inOtherFlow(n) || (channel != "email" && slices.ContainsFunc(n.peers, inOtherFlow))
+		otherFlow := n.Kind != events[0].Kind || n.Workspace != events[0].Workspace
 
 		return otherFlow || resent || n.urgent() != no || !j.floodLimited(n, channel)
 	})

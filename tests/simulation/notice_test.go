@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// heldEvents is how many of its events a group can always show, edit and recall.
+// heldEvents is how many of its events a group can always show and edit.
 const heldEvents = 6
 
 // A notice is one user's copy of an event, with what is known about it.
@@ -25,7 +25,7 @@ type notice struct {
 
 	serial int64 // its id in the inbox, or 0 if that is not known
 
-	namesakes []*notice           // the user's other events with the same group key, thing and workspace
+	namesakes []*notice           // the user's other events with the same group key, kind, resource and workspace
 	peers     []*notice           // those that may share its item
 	joins     map[*notice]verdict // see joinedBy
 
@@ -137,26 +137,7 @@ func (n *notice) followers(t time.Time) []*notice {
 // buried reports whether n may no longer have been among its group's last events at t.
 func (n *notice) buried(t time.Time) bool { return len(n.followers(t)) >= heldEvents }
 
-// mayBeDropped reports whether n's group may have kept only a count of it at t, because it was neither the first event
-// nor among the last. Unlike buried, it does not need to know which events share an item.
-func (n *notice) mayBeDropped(t time.Time) bool {
-	older := 0
-	newer := 0
-
-	for _, o := range n.namesakes {
-		if o.before(n) != no {
-			older++
-		}
-
-		if n.before(o) != no && !o.born.From.After(t) {
-			newer++
-		}
-	}
-
-	return older > 0 && newer >= heldEvents
-}
-
-// onlyCounted reports whether n's group may keep no event with its kind and fallback at t. It keeps the oldest and the
+// onlyCounted reports whether n's group may keep no event with its fallback at t. It keeps the oldest and the
 // newest of those that wait (docs/groups.md), so both must have been recalled or discarded, or have expired. It cannot
 // send the others.
 func (n *notice) onlyCounted(t time.Time) bool {
@@ -169,7 +150,7 @@ func (n *notice) onlyCounted(t time.Time) bool {
 }
 
 func (n *notice) inGroupOf(i item) bool {
-	return n.Group != "" && n.Group == i.Group.Key && n.About == i.About && n.Workspace == i.Workspace
+	return n.Group != "" && n.Group == i.Group.Key && n.Kind == i.Kind && n.About == i.About && n.Workspace == i.Workspace
 }
 
 // outdated reports whether an edit had certainly replaced this version of n's text before s.
@@ -206,7 +187,7 @@ func noticesOf(h *history) []*notice {
 
 	for _, n := range all {
 		for _, o := range all {
-			same := n.user == o.user && n.Group == o.Group && n.About == o.About && n.Workspace == o.Workspace
+			same := n.user == o.user && n.Group == o.Group && n.Kind == o.Kind && n.About == o.About && n.Workspace == o.Workspace
 			if same && n != o && n.Group != "" && o.stored != no {
 				n.namesakes = append(n.namesakes, o)
 			}

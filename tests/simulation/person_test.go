@@ -115,7 +115,8 @@ type person struct {
 	General    preferences
 	Workspaces map[string]preferences
 	App        preferences
-	AppFails   bool            // the app does not return her preferences, so App is empty
+	AppFails   bool            // the app does not return her preferences, so App has those that were last fetched
+	Fetched    time.Time       // when that was, if AppFails; zero if the gateway has none
 	Mutes      map[string]bool // by thingOf
 
 	// Unsubscribes are those that no later step was meant to end.
@@ -126,7 +127,8 @@ type person struct {
 	HasUnsubscribed bool
 
 	Address    string
-	Zone       string
+	Zone       string // of her contact
+	KeptZone   string // that of her quiet hours, since the contact that supplied it has lost it
 	Suppressed bool
 	Rejected   bool
 	Devices    map[string]string // the channel of each working device
@@ -167,6 +169,8 @@ func preferencesIn(body string) preferences {
 }
 
 type quietHours struct{ From, To, Timezone string }
+
+func (q quietHours) lackZone() bool { return q.From != "" && q.Timezone == "" }
 
 func (p person) clone() person {
 	p.Unsubscribes = slices.Clone(p.Unsubscribes)
@@ -236,6 +240,25 @@ func (p person) nextDigest(schedule string, t time.Time) time.Time {
 
 func (p person) digestZone() *time.Location {
 	return zones[cmp.Or(p.Zone, p.General.QuietHours.Timezone, p.General.Timezone, p.App.QuietHours.Timezone)]
+}
+
+// quietZone returns the zone of her quiet hours, if they name none.
+func (p person) quietZone() *time.Location {
+	if p.KeptZone != "" {
+		return zones[p.KeptZone]
+	}
+
+	return p.digestZone()
+}
+
+// setZone changes the zone of her contact. Quiet hours without their own follow a new zone, and keep one that is removed.
+func (p *person) setZone(zone string) {
+	p.KeptZone = cmp.Or(p.Zone, p.KeptZone)
+	p.Zone = zone
+
+	if zone != "" || !p.General.QuietHours.lackZone() {
+		p.KeptZone = ""
+	}
 }
 
 // onOwnClock returns when her clock shows the date and hour that t has in its zone.

@@ -44,6 +44,10 @@ func (p *player) changePerson(e *entry) bool {
 		p.readPreferences(e.User, &next)
 	}
 
+	if !next.General.QuietHours.lackZone() {
+		next.KeptZone = ""
+	}
+
 	p.record(e, done, next)
 
 	return true
@@ -53,7 +57,7 @@ func (p *player) record(e *entry, s span, next person) {
 	next.HasUnsubscribed = next.HasUnsubscribed || next.OffInPanel || len(next.Unsubscribes) > 0
 
 	p.people[e.User] = next
-	p.People[e.User] = append(p.People[e.User], change{s, next, e.step, e.Refused})
+	p.People[e.User] = append(p.People[e.User], change{s, next, e.step, e.Refused, e.Referred})
 }
 
 // readPreferences takes the stored documents as they are. judgeChoices checks them.
@@ -95,11 +99,7 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 			return false
 		}
 
-		next.App = preferencesIn(e.Body)
-		next.AppFails = e.How == "fail"
-		p.say("the app now has for %s: %s", e.User, cmp.Or(e.Body, "an error"))
-		p.app.bodies.Store(e.User, e.Body)
-		p.backend("DELETE", "/users/"+e.User+"/preferences/cache", "")
+		p.changeApp(e, next)
 
 	case mute, unmute:
 		if e.About == "" {
@@ -128,8 +128,10 @@ func (p *player) changeChoices(e *entry, next *person) bool {
 	case erase:
 		p.take(step{Do: closePages, User: e.User})
 		p.backend("DELETE", "/users/"+e.User, "")
-		*next = person{App: next.App, AppFails: next.AppFails}
 		delete(p.mailbox, e.User)
+
+		p.forgetFetch(e.User, next)
+		*next = person{App: next.App, AppFails: next.AppFails}
 	}
 
 	return true
@@ -143,14 +145,17 @@ func (p *player) prefer(e *entry, next *person) {
 	}
 
 	p.mayReject = lacksZone(e.Body)
-	e.Refused = p.forUser(e, e.How, path, e.Body).Status == http.StatusBadRequest
+	response := p.forUser(e, e.How, path, e.Body)
 	p.mayReject = false
+
+	e.Refused = response.Status == http.StatusBadRequest
+	e.Referred = strings.Contains(string(response.Body), "/resubscribe")
 
 	if e.Refused {
 		return
 	}
 
-	if strings.Contains(e.Body, `"email":true`) && (e.How == "PATCH" || !e.Backend) {
+	if strings.Contains(e.Body, `"email":true`) && !e.Backend {
 		next.Unsubscribes = nil
 		next.OffInPanel = false
 	}
@@ -170,7 +175,7 @@ func (p *player) changeAddress(e *entry, next *person) bool {
 	switch e.Do {
 	case setAddress, deleteAddress:
 		next.Address = ""
-		next.Zone = e.Body
+		next.setZone(e.Body)
 		next.Suppressed = false
 		next.Rejected = false
 
@@ -196,10 +201,13 @@ func (p *player) changeAddress(e *entry, next *person) bool {
 	return true
 }
 
-// report is the provider's event about the last e-mail to her address, which is matched for a week.
+// reportCountsFor is how long after an email each of a provider's reports counts, less an hour to be sure.
+var reportCountsFor = map[action]time.Duration{bounce: 7*day - time.Hour, complain: 90*day - time.Hour}
+
+// report is the provider's event about the last e-mail to her address.
 func (p *player) report(e *entry, next *person) bool {
 	last := p.mailbox[e.User]
-	if last.To != next.Address || e.From.Sub(last.At) > 6*day || p.mayRepeat(last.At) {
+	if last.To != next.Address || e.From.Sub(last.At) > reportCountsFor[e.Do] || p.mayRepeat(last.At) {
 		return false
 	}
 

@@ -100,6 +100,14 @@ func (p *player) start(options site.Options) {
 	p.site = site.Start(p.t, options)
 	p.origin = p.site.Now()
 	p.register(p.Registered)
+
+	if p.App {
+		p.app.setClock(p.site.Now)
+	}
+
+	if p.ShortSMS {
+		p.site.LimitSMS(exceedsTextLimit)
+	}
 }
 
 func (p *player) register(names []string) {

@@ -68,13 +68,13 @@ func (n *notice) asResend(channel string, requested span) *notice {
 
 func (n *notice) isResend() bool { return n.original != nil }
 
-// resendsOn returns the resends until the end of s that stand for n: its own, and those of its item's later events of its kind.
+// resendsOn returns the resends until the end of s that stand for n: its own, and those of its item's later events.
 func (n *notice) resendsOn(channel string, s span) []*notice {
 	var found []*notice
 
 	for _, o := range append(n.followers(s.To), n) {
 		for _, again := range o.resends {
-			if o.Kind == n.Kind && again.asksFor(channel) && again.born.From.Before(s.To) {
+			if again.asksFor(channel) && again.born.From.Before(s.To) {
 				found = append(found, again)
 			}
 		}
@@ -83,7 +83,7 @@ func (n *notice) resendsOn(channel string, s span) []*notice {
 	return found
 }
 
-// judgeResponses checks that the newest event of a kind can be resent.
+// judgeResponses checks that a group's newest event can be resent.
 func (j *judge) judgeResponses() {
 	for _, e := range j.Entries {
 		for _, n := range j.notices {
@@ -91,9 +91,7 @@ func (j *judge) judgeResponses() {
 				continue
 			}
 
-			sameKind := func(o *notice) bool { return o.Kind == n.Kind }
-
-			newest := !slices.ContainsFunc(n.followers(e.To), sameKind) && !n.buried(e.To)
+			newest := len(n.followers(e.To)) == 0
 			if e.Refused && e.User == n.user && newest && n.inBell(e.span) == yes {
 				j.blame("resend refused", n, "got 404 at %s", clock(e.To))
 			}

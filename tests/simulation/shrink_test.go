@@ -102,6 +102,7 @@ var (
 		func(s *setup) { s.Catalogue = false },
 		func(s *setup) { s.Rules = false },
 		func(s *setup) { s.App = false },
+		func(s *setup) { s.ShortSMS = false },
 		func(s *setup) { s.Registered = nil },
 	}
 

@@ -45,6 +45,7 @@ type setup struct {
 	QuietSummary bool
 	Retention    string // HERALD_LOG_RETENTION; default: 90d
 	LockedSMS    bool   // the catalogue also locks billing on sms and webpush
+	ShortSMS     bool   // the app responds with 413 to a text that shows more than maxTextEvents
 }
 
 type action string
@@ -58,7 +59,7 @@ const (
 	openPage      action = "open page"
 	closePages    action = "close pages"
 	prefer        action = "prefer"            // How: PUT, PATCH
-	preferInApp   action = "prefer in the app" // How: fail
+	preferInApp   action = "prefer in the app" // How: fail, or down, which does not clear the gateway's cache
 	mute          action = "mute"
 	unmute        action = "unmute"
 	unsubscribe   action = "unsubscribe" // How: all, click, kind, workspace, about, daily

@@ -24,6 +24,16 @@ func TestJudgeOfWrittenChanges(t *testing.T) {
 		s.publish(2, append(changes, alert)...)
 	}
 
+	// loseApp makes the app fail, some time after it has returned a mute.
+	loseApp := func(s *story, sinceFetch time.Duration) {
+		s.App = true
+		s.set(func(p *person) {
+			p.App.Muted = []string{"*"}
+			p.AppFails = true
+			p.Fetched = s.now.Add(-sinceFetch)
+		})
+	}
+
 	// Each story ends with a wait. The judge must find the rules broken if the wrong email comes in it, and nothing if
 	// the right one does.
 	tests := []struct {
@@ -102,6 +112,27 @@ func TestJudgeOfWrittenChanges(t *testing.T) {
 			s.set(func(p *person) { p.AppFails = true })
 			s.publish(1, urgent)
 		}, due, []int{1}, nil, "lost"},
+		{"urgent email follows the last fetched mute", func(s *story) {
+			s.publish(1, urgent)
+			loseApp(s, time.Hour)
+		}, due, nil, []int{1}, "excused (muted)"},
+		{"the last fetched mute ends after a week", func(s *story) {
+			s.publish(1, urgent)
+			loseApp(s, lastFetchedFor+time.Hour)
+		}, due, []int{1}, nil, "lost"},
+		{"ordinary email waits in spite of the last fetched mute", func(s *story) {
+			s.publish(1)
+			loseApp(s, time.Hour)
+			s.pass(due)
+			s.set(func(p *person) { *p = person{Address: p.Address} })
+			s.pass(0, 1)
+		}, time.Hour, nil, []int{1}, "repeated"},
+		{"quiet hours keep a zone that the contact loses", func(s *story) {
+			s.set(func(p *person) { p.setZone("Asia/Tokyo") })
+			s.set(func(p *person) { p.General.QuietHours = quietHours{From: "20:00", To: "07:00"} })
+			s.set(func(p *person) { p.setZone("") })
+			s.publish(1)
+		}, due, nil, []int{1}, "quiet hours"},
 		{"quiet hours without a zone use the contact's", func(s *story) {
 			s.set(func(p *person) { p.Zone = "Asia/Tokyo" })
 			s.set(func(p *person) { p.General.QuietHours = quietHours{From: "20:00", To: "07:00"} })
@@ -162,6 +193,39 @@ func TestJudgeKnowsWhoseChoicesABackendsPutKeeps(t *testing.T) {
 
 		if got := rulesBroken(s); !slices.Equal(got, test.want) {
 			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
+func TestJudgeKnowsWhatABackendsPatchMustKeep(t *testing.T) {
+	const (
+		unsubscribed = `{"channels":{"mention":{"email":false}},"unsubscribed":["mention"]}`
+		patch        = `{"channels":{"mention":{"email":true},"tips":{"email":true}}}`
+		kept         = `{"channels":{"mention":{"email":false},"tips":{"email":true}},"unsubscribed":["mention"]}`
+	)
+
+	for name, test := range map[string]struct {
+		stored   string
+		referred bool
+		want     []string
+	}{
+		"it keeps the unsubscribe": {kept, true, nil},
+		"it ends the unsubscribe":  {patch, true, []string{"choices"}},
+		"it ignores the rest":      {unsubscribed, true, []string{"choices"}},
+		"it names no route":        {kept, false, []string{"choices"}},
+	} {
+		s := newStory()
+		s.set(func(p *person) {
+			p.General = preferencesIn(unsubscribed)
+			p.Unsubscribes = []scope{{Kind: "mention"}}
+			p.HasUnsubscribed = true
+		})
+		s.write("PATCH", patch, test.stored)
+		s.People["ana"][2].Step.Backend = true
+		s.People["ana"][2].Referred = test.referred
+
+		if got := rulesBroken(s); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -10,7 +10,6 @@ func TestJudgeOfWrittenEmails(t *testing.T) {
 	const due = 11 * time.Minute
 
 	grouped := func(e *event) { e.Group = "thread" }
-	mention := func(e *event) { e.Kind = "mention" }
 	withBody := func(e *event) { e.Email = true }
 	withoutBell := func(e *event) { e.NoBell = true }
 	long := func(e *event) { e.Padding = longText }
@@ -50,21 +49,13 @@ func TestJudgeOfWrittenEmails(t *testing.T) {
 		{
 			"skipped events push out no other",
 			func(s *story) {
-				s.set(func(p *person) { p.General.Channels = map[string]map[string]bool{"comment.*": {"email": false}} })
-				s.publish(1, grouped, mention)
-				publishAll(s, 2, 6, grouped)
-				s.publish(7, grouped, mention)
+				publishAll(s, 1, 7, grouped)
+
+				for id := 2; id <= 6; id++ {
+					s.do(step{Do: recall, How: "id", Target: id, User: "ana"})
+				}
 			},
 			[]string{notes(1, 1) + notes(7, 7)}, []string{notes(7, 7) + "and 1 more"}, "pushed out",
-		},
-		{
-			"a later event waits for the daily email",
-			func(s *story) {
-				s.set(func(p *person) { p.General.EmailSchedule = map[string]string{"comment.*": "daily"} })
-				s.publish(1, grouped, mention)
-				s.publish(2, grouped)
-			},
-			[]string{notes(1, 1)}, []string{notes(1, 2)}, "early line",
 		},
 		{
 			"an email-only notification is not just counted",

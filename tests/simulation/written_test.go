@@ -177,16 +177,20 @@ func TestJudgeOfWrittenHistories(t *testing.T) {
 			s.do(step{ID: 3, Do: edit, Target: 2})
 			s.do(step{Do: outage, Channel: "email"})
 		}, due, []int{1}, []int{1, 2}, "outdated"},
-		{"a group's events are owed one by one", func(s *story) {
+		{"kinds with one group key are owed separately", func(s *story) {
 			s.set(commentsOff)
 			s.publish(1, grouped, mention)
 			s.publish(2, grouped)
 		}, due, []int{1}, nil, "lost"},
 		{"a group shows no excused event", func(s *story) {
-			s.set(commentsOff)
-			s.publish(1, grouped, mention)
+			s.publish(1, grouped)
 			s.publish(2, grouped)
-		}, due, []int{1}, []int{1, 2}, "excused line (turned_off)"},
+			s.do(step{Do: recall, How: "id", Target: 2, User: "ana"})
+		}, due, []int{1}, []int{1, 2}, "excused line (recalled)"},
+		{"another kind starts another group", func(s *story) {
+			s.publish(1, grouped, mention)
+			s.publish(2, grouped, func(e *event) { e.Fallback.After = time.Hour })
+		}, due, []int{1}, []int{1, 2}, "early"},
 		{"another kind does not shorten a life", func(s *story) {
 			s.publish(1, grouped, mention)
 			s.publish(2, grouped, func(e *event) { e.TTL = time.Minute })

@@ -15,7 +15,7 @@ func (s *Site) Pause() { s.restartWith(pauseSetting) }
 // emails.
 func (s *Site) LimitEmail(rate string) { s.restartWith("HERALD_EMAIL_RATE=" + rate) }
 
-// Hold pauses emails and pushes through the API. Until Release, Settle does not wait for their queues.
+// Hold pauses sending through the API. Until Release, Settle does not wait for the channels' queues.
 func (s *Site) Hold() { s.setHeld("/sending/pause", true) }
 
 // Release resumes the channels that Hold paused.
@@ -38,5 +38,5 @@ func (s *Site) restartWith(setting string) {
 
 // holds reports whether Pause, LimitEmail or Hold keeps the channel's messages in their queue.
 func (s *Site) holds(channel string) bool {
-	return s.sendSetting == pauseSetting || (s.sendSetting != "" && channel == "email") || s.held
+	return s.held || s.sendSetting == pauseSetting || (s.sendSetting != "" && channel == "email")
 }

@@ -67,6 +67,8 @@ type services struct {
 	rejected   map[string]bool              // the addresses passed to RejectAddress, in lower case
 	browsers   map[string]*pushtest.Browser // keyed by device, which is the push endpoint
 	phones     int
+
+	tooLarge func(body string) bool // set by LimitSMS
 }
 
 func startServices(t testing.TB, now func() time.Time) *services {
@@ -242,6 +244,11 @@ func (s *services) serveSMS(w http.ResponseWriter, r *http.Request, _ http.Handl
 		s.t.Errorf("a request for sms cannot be read: %v\n%s", err, body)
 	}
 
+	if s.tooLarge != nil && s.tooLarge(string(body)) {
+		w.WriteHeader(http.StatusRequestEntityTooLarge)
+		return
+	}
+
 	if id := r.Header.Get("Webhook-Id"); !s.texted[id] {
 		s.texted[id] = true
 		s.recordLocked(Message{Channel: "sms", To: request.Data.UserID, Text: string(body)})
@@ -305,6 +312,11 @@ func (s *Site) EndDevice(device string) {
 // RejectAddress makes the mail server reply to the address with 550 5.1.1 from now on.
 func (s *Site) RejectAddress(address string) {
 	s.services.locked(func() { s.services.rejected[strings.ToLower(address)] = true })
+}
+
+// LimitSMS makes the app respond with 413 from now on to the requests for "sms" whose body is too large.
+func (s *Site) LimitSMS(tooLarge func(body string) bool) {
+	s.services.locked(func() { s.services.tooLarge = tooLarge })
 }
 
 // Bounce reports a hard bounce for the address by calling POST /email/events. The gateway ignores the report unless it
