@@ -27,7 +27,7 @@ func (j *judge) judgeChoices() {
 			problems := []string{
 				j.wrongSwitch(before, c, subscribed), j.wrongWorkspaceSwitch(before, c, owned), j.wrongSchedule(c), j.wrongAdvice(c),
 				wrongWrite(before, c, owned), wrongRejection(before, c), wrongLink(before, c), wrongPause(before, c),
-				wrongResponse(before, c),
+				wrongResponse(before, c), wrongZone(before, c),
 			}
 
 			for _, problem := range problems {
@@ -207,6 +207,34 @@ func wrongRejection(before person, c change) string {
 
 	if !want.allows(c.Refused) {
 		return fmt.Sprintf("quiet hours without a zone were rejected: %t", c.Refused)
+	}
+
+	return ""
+}
+
+// wrongZone checks that quiet hours keep the zone that a contact loses, and that no other preference changes with it.
+func wrongZone(before person, c change) string {
+	if (c.Step.Do != setAddress && c.Step.Do != deleteAddress) || before.Zone == "" || c.Zone != "" {
+		return ""
+	}
+
+	supplied := before.General.QuietHours.lackZone() || before.App.QuietHours.lackZone()
+	if supplied && c.digestZone() != zones[before.Zone] {
+		return fmt.Sprintf("her quiet hours have lost the zone %s", before.Zone)
+	}
+
+	want := leavesOf(before.General)
+	got := leavesOf(c.General)
+
+	if c.General.Timezone == before.Zone {
+		want["/timezone"] = before.Zone
+	}
+
+	dropEndedPause(want, c.To)
+	dropEndedPause(got, c.To)
+
+	if !maps.Equal(got, want) {
+		return fmt.Sprintf("her preferences are %+v", c.General)
 	}
 
 	return ""

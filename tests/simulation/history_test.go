@@ -419,7 +419,8 @@ func (h *history) held(user string, s span, condition func(person) bool) verdict
 func (h *history) quiet(user string, s span) verdict {
 	var verdicts []verdict
 	for _, p := range h.settings(user, s) {
-		verdicts = append(verdicts, max(p.General.QuietHours.during(s, p.quietZone()), p.App.QuietHours.during(s, p.digestZone())))
+		zone := p.digestZone()
+		verdicts = append(verdicts, max(p.General.QuietHours.during(s, zone), p.App.QuietHours.during(s, zone)))
 	}
 
 	return agreed(verdicts)

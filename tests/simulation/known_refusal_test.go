@@ -9,7 +9,7 @@ import (
 // TestIntegrationShortLivesDropNoRefusal plays the lives in which the gateway once overrode a user or an operator, or
 // hid or repeated a notification.
 func TestIntegrationShortLivesDropNoRefusal(t *testing.T) {
-	playShortLives(t, setup{Registered: workspaces, Retention: shortRetention}, shortLivesOfRefusals())
+	playShortLives(t, setup{Catalogue: true, Registered: workspaces[:1], Retention: shortRetention}, shortLivesOfRefusals())
 	playShortLives(t, setup{App: true, Catalogue: true}, shortLivesWithoutTheApp())
 	playShortLives(t, setup{}, shortLivesOfHeldWebhooks())
 	playShortLives(t, setup{SMS: true, ShortSMS: true}, shortLivesOfHiddenEvents())
@@ -39,7 +39,15 @@ func shortLivesOfRefusals() map[string][]step {
 			inAcme, untilDue, complaint, optIn("", "*"), optIn("", "comment.new"), optIn("acme", "*"), inAcme,
 		},
 		"backend's PATCH follows an unsubscribe from a workspace": {inAcme, untilDue, click, optIn("acme", "*"), inAcme},
-		"complaint comes 89 days after the email":                 {inAcme, untilDue, pause(89 * day), complaint, inAcme},
+		"backend's PATCH follows an unsubscribe from a kind": {
+			comment(), untilDue, {Do: unsubscribe, How: "kind", User: "ana"}, optIn("", "comment.new"), optIn("acme", "comment.new"),
+			optIn("acme", "*"), inAcme,
+		},
+		"complaint comes 89 days after the email": {inAcme, untilDue, pause(89 * day), complaint, inAcme},
+		"contact is deleted and saved without a zone": {
+			choice(`{"timezone":"UTC"}`), movesTo("Asia/Tokyo"), nights, comment(), pause(3 * time.Minute),
+			{Do: deleteAddress, User: "ana"}, movesTo(""), pause(3 * time.Minute),
+		},
 		"contact loses the zone of the quiet hours": {
 			movesTo("Asia/Tokyo"), nights, movesTo(""), comment(), pause(3 * time.Minute),
 		},
@@ -59,7 +67,7 @@ func shortLivesWithoutTheApp() map[string][]step {
 	return map[string][]step{
 		"app goes down after it has returned a mute": slices.Concat(
 			[]step{alarm, receipt, ordinary}, lostMute,
-			[]step{alarm, pause(6 * day), alarm, {Do: preferInApp, User: "ana", Body: `{}`}},
+			[]step{alarm, {Do: restart, Wait: 6 * day}, alarm, {Do: preferInApp, User: "ana", Body: `{}`}},
 		),
 		"last fetched mute is a week old": slices.Concat(lostMute, []step{pause(7 * day), alarm}),
 		"last fetched mute is cleared":    slices.Concat(lostMute, []step{{Do: preferInApp, How: "fail", User: "ana"}, alarm}),

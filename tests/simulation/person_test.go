@@ -128,7 +128,6 @@ type person struct {
 
 	Address    string
 	Zone       string // of her contact
-	KeptZone   string // that of her quiet hours, since the contact that supplied it has lost it
 	Suppressed bool
 	Rejected   bool
 	Devices    map[string]string // the channel of each working device
@@ -200,6 +199,11 @@ func (p person) wants(s setup, kind, workspace, channel string) bool {
 			if on, ok := layer.Channels[pattern][channel]; ok {
 				return on
 			}
+
+			// A workspace's wider patterns do not reach into a general unsubscribe.
+			if channel == "email" && slices.Contains(p.General.Unsubscribed, pattern) {
+				break
+			}
 		}
 	}
 
@@ -240,25 +244,6 @@ func (p person) nextDigest(schedule string, t time.Time) time.Time {
 
 func (p person) digestZone() *time.Location {
 	return zones[cmp.Or(p.Zone, p.General.QuietHours.Timezone, p.General.Timezone, p.App.QuietHours.Timezone)]
-}
-
-// quietZone returns the zone of her quiet hours, if they name none.
-func (p person) quietZone() *time.Location {
-	if p.KeptZone != "" {
-		return zones[p.KeptZone]
-	}
-
-	return p.digestZone()
-}
-
-// setZone changes the zone of her contact. Quiet hours without their own follow a new zone, and keep one that is removed.
-func (p *person) setZone(zone string) {
-	p.KeptZone = cmp.Or(p.Zone, p.KeptZone)
-	p.Zone = zone
-
-	if zone != "" || !p.General.QuietHours.lackZone() {
-		p.KeptZone = ""
-	}
 }
 
 // onOwnClock returns when her clock shows the date and hour that t has in its zone.

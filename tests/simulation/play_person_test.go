@@ -40,12 +40,9 @@ func (p *player) changePerson(e *entry) bool {
 
 	done := span{e.From, p.site.Now()}
 
-	if slices.Contains([]action{prefer, unsubscribe, resubscribe, undo, complain, leave}, e.Do) {
+	lostZone := p.people[e.User].Zone != "" && next.Zone == "" && e.Do != erase
+	if lostZone || slices.Contains([]action{prefer, unsubscribe, resubscribe, undo, complain, leave}, e.Do) {
 		p.readPreferences(e.User, &next)
-	}
-
-	if !next.General.QuietHours.lackZone() {
-		next.KeptZone = ""
 	}
 
 	p.record(e, done, next)
@@ -175,7 +172,7 @@ func (p *player) changeAddress(e *entry, next *person) bool {
 	switch e.Do {
 	case setAddress, deleteAddress:
 		next.Address = ""
-		next.setZone(e.Body)
+		next.Zone = e.Body
 		next.Suppressed = false
 		next.Rejected = false
 

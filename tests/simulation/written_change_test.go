@@ -127,12 +127,6 @@ func TestJudgeOfWrittenChanges(t *testing.T) {
 			s.set(func(p *person) { *p = person{Address: p.Address} })
 			s.pass(0, 1)
 		}, time.Hour, nil, []int{1}, "repeated"},
-		{"quiet hours keep a zone that the contact loses", func(s *story) {
-			s.set(func(p *person) { p.setZone("Asia/Tokyo") })
-			s.set(func(p *person) { p.General.QuietHours = quietHours{From: "20:00", To: "07:00"} })
-			s.set(func(p *person) { p.setZone("") })
-			s.publish(1)
-		}, due, nil, []int{1}, "quiet hours"},
 		{"quiet hours without a zone use the contact's", func(s *story) {
 			s.set(func(p *person) { p.Zone = "Asia/Tokyo" })
 			s.set(func(p *person) { p.General.QuietHours = quietHours{From: "20:00", To: "07:00"} })
@@ -226,6 +220,23 @@ func TestJudgeKnowsWhatABackendsPatchMustKeep(t *testing.T) {
 
 		if got := rulesBroken(s); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestJudgeKnowsThatQuietHoursKeepALostZone(t *testing.T) {
+	for saved, want := range map[string][]string{"Asia/Tokyo": nil, "": {"choices"}} {
+		s := newStory()
+		s.set(func(p *person) { p.Zone = "Asia/Tokyo" })
+		s.patch(`{"quietHours":{"from":"22:00","to":"07:00"}}`)
+		s.set(func(p *person) {
+			p.Zone = ""
+			p.General.Timezone = saved
+		})
+		s.People["ana"][3].Step.Do = setAddress
+
+		if got := rulesBroken(s); !slices.Equal(got, want) {
+			t.Errorf("with the preference %q: got %q", saved, got)
 		}
 	}
 }
