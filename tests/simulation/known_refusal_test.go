@@ -69,6 +69,12 @@ func shortLivesWithoutTheApp() map[string][]step {
 			[]step{alarm, receipt, ordinary}, lostMute,
 			[]step{alarm, {Do: restart, Wait: 6 * day}, alarm, {Do: preferInApp, User: "ana", Body: `{}`}},
 		),
+		"pause meets the last fetched quiet hours": {
+			{Do: addDevice, User: "ana", Channel: "webpush"},
+			{Do: preferInApp, User: "ana", Body: `{"quietHours":{"from":"12:00","to":"15:00","timezone":"UTC"}}`}, receipt,
+			{Do: preferInApp, How: "down", User: "ana"}, pause(3 * time.Minute), choice(`{"pausedUntil":"in 20m"}`),
+			comment(via("email", "webpush")), pause(3 * time.Minute), pause(time.Hour), {Do: preferInApp, User: "ana", Body: `{}`},
+		},
 		"last fetched mute is a week old": slices.Concat(lostMute, []step{pause(7 * day), alarm}),
 		"last fetched mute is cleared":    slices.Concat(lostMute, []step{{Do: preferInApp, How: "fail", User: "ana"}, alarm}),
 	}
@@ -77,11 +83,18 @@ func shortLivesWithoutTheApp() map[string][]step {
 func shortLivesOfHeldWebhooks() map[string][]step {
 	hold := step{Do: throttle, How: "hold"}
 	hooked := comment(ungrouped, via("webhook"))
+	collected := comment(ungrouped, via("webhook"), func(e *event) { e.Fallback.Digest = 10 * time.Minute })
 
 	return map[string][]step{
 		"operator's pause holds a webhook": {hold, hooked, comment(via("webhook")), pause(3 * time.Minute), pause(2 * day)},
 		"discard covers a held webhook": {
 			hold, hooked, comment(via("webhook"), ofKind("mention")), pause(3 * time.Minute), {Do: discard, Kind: "comment.new"},
+		},
+		"member of a held webhook digest is recalled": {
+			hold, collected, collected, pause(3 * time.Minute), pause(11 * time.Minute), {Do: recall, How: "id", Target: 3, User: "ana"},
+		},
+		"operator's pause holds a webhook that is retried": {
+			{Do: outage, Channel: "webhook"}, hooked, pause(3 * time.Minute), hold, pause(30 * time.Minute), pause(2 * day),
 		},
 		"discard covers a webhook that is retried": {
 			{Do: outage, Channel: "webhook"}, hooked, pause(3 * time.Minute), {Do: discard, Kind: "comment.new"}, {Do: checkpoint},

@@ -188,7 +188,10 @@ func (h *history) mayBeSkippedByPause(n *notice, s span) bool {
 		return e.Event.Urgency == "high" && mayBeHers && (hasDigest || e.Event.Group != "")
 	}
 
-	mayPass := slices.ContainsFunc(h.entriesOf(publish), takesAlong)
+	// The quiet hours that were last fetched from a failing app do not apply to an ordinary message.
+	onlyLastFetched := h.held(n.user, s, func(p person) bool { return p.AppFails && p.App.QuietHours.From != "" })
+
+	mayPass := slices.ContainsFunc(h.entriesOf(publish), takesAlong) || onlyLastFetched != no
 
 	return slices.ContainsFunc(h.awake(s), func(part span) bool {
 		return h.paused(n.user, part) != no && (mayPass || h.quiet(n.user, part) != yes)
