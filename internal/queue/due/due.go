@@ -80,8 +80,8 @@ type Options struct {
 
 	// Paused makes the runner claim nothing, so that all jobs are left to other nodes. It still counts them.
 	Paused bool
-	// Held reports that the runner must claim nothing for now. It is asked again every second. Optional, and only with
-	// Concurrent.
+	// Held reports that the runner must claim nothing for now, and begin no further step of a job. It is asked again
+	// every second. Optional, and only with Concurrent.
 	Held func() bool
 	// WhilePaused is, with Paused or Held, called instead of Claim for a shard that has due jobs; optional.
 	WhilePaused func(ctx context.Context, shard int) error

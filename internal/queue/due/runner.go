@@ -49,7 +49,7 @@ type Job interface {
 	// Work does one step.
 	Work(ctx context.Context) error
 	// Release hands the rest back, so that any node can claim it at once. It follows an error of Work,
-	// and replaces Work when the runner stops.
+	// and replaces Work when the runner stops or is held.
 	Release(ctx context.Context)
 }
 
@@ -162,6 +162,8 @@ func (r *Runner) Run(ctx context.Context) {
 // Stopped reports whether Run claims no more, so that new work is for other nodes.
 func (r *Runner) Stopped() bool { return r.o.Paused || r.stopped.Load() }
 
+func (r *Runner) held() bool { return r.o.Held != nil && r.o.Held() }
+
 // skipJobs leaves the due jobs of a shard unclaimed.
 func (r *Runner) skipJobs(ctx context.Context, shard int) error {
 	if r.o.WhilePaused == nil {
@@ -195,7 +197,7 @@ func (r *Runner) startJobs(ctx context.Context, shard int) error {
 		defer r.resume() // the next shard gets the slots that this one has left
 	}
 	for n := 0; n < cmp.Or(r.o.Share, r.o.Concurrent); {
-		if r.o.Held != nil && r.o.Held() {
+		if r.held() {
 			r.Visit(shard, time.Now().Add(retryPause))
 			return r.skipJobs(ctx, shard)
 		}
@@ -333,6 +335,13 @@ func (r *Runner) work(ctx context.Context, j Job, slot *chan struct{}) error {
 			return nil
 		default:
 		}
+
+		// Ask after Next, which may have reconnected to a Redis that has gone back.
+		if r.held() {
+			j.Release(ctx)
+			return nil
+		}
+
 		if err := r.step(ctx, j, slot); err != nil {
 			j.Release(ctx)
 			return err
