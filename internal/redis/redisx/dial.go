@@ -34,6 +34,9 @@ type Dials struct {
 	failures int           // guarded by mu: consecutive failed dials; 0 while good
 	next     time.Time     // guarded by mu: when the next dial may begin, unless good
 	refusal  error         // guarded by mu: why the last one failed; nil while good
+
+	steady      bool      // guarded by mu: no connection has ended or failed since the last good one
+	reconnected time.Time // guarded by mu: when steady was last set
 }
 
 // ErrRefused means that Redis refused an earlier connection, and none was tried since.
@@ -114,8 +117,14 @@ func (d *Dials) judge(trial chan struct{}, refusal error) {
 		d.good = true
 		d.refusal = nil
 		d.failures = 0
+
+		if !d.steady {
+			d.steady = true
+			d.reconnected = time.Now()
+		}
 	case under || d.good:
 		d.good = false
+		d.steady = false
 		d.refusal = refusal
 		d.failures++
 		d.next = time.Now().Add(dialBackoff.Delay(d.failures))
@@ -213,6 +222,8 @@ const refusalTime = 50 * time.Millisecond
 
 // Close implements net.Conn.
 func (c *dialled) Close() error {
+	c.dials.noteClose()
+
 	err := c.Conn.Close()
 	if c.closed != nil {
 		c.closed()
