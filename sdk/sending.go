@@ -11,6 +11,9 @@ type Sending struct {
 	// HERALD_SENDING setting.
 	Paused bool `json:"paused"`
 
+	// Why sending is paused, and how to resume it. It is empty unless sending is paused.
+	Detail string `json:"detail,omitempty"`
+
 	// An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. It is
 	// nil if the gateway is too old to report it.
 	NotDue *int `json:"notDue,omitzero"`

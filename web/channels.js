@@ -9,7 +9,7 @@ import { isOld, showQueues } from './queues.js';
  *   listedAtLeast?: boolean, suppressed?: number, paused: boolean, failing: boolean,
  *   nodes: number, pausedNodes: number, lastError?: {at: string, text: string}, trouble?: {reply: string, run?: boolean},
  *   queue?: {waiting: number, oldestAgeMs: number}, held?: string}} Channel held is a label that the page sets during a pause of all nodes
- * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, restored?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
+ * @typedef {{channels?: Channel[], unreported?: number, atLeast?: boolean, sendingPaused?: boolean, restored?: boolean, wentBack?: boolean, notDue?: number, surging?: boolean, problem?: string}} List
  */
 
 /** @type {Record<string, string>} */
@@ -147,12 +147,12 @@ function update(table, ...parts) {
  * sendingOf returns what a list says about the queues, in the form of /sending.json.
  * @param {List} list
  */
-function sendingOf({ channels = [], sendingPaused, restored, notDue, surging, problem }) {
+function sendingOf({ channels = [], sendingPaused, restored, wentBack, notDue, surging, problem }) {
   const channelPaused = channels.some((c) => c.paused);
-  if (problem) return { paused: sendingPaused, restored, channelPaused, problem };
+  if (problem) return { paused: sendingPaused, restored, wentBack, channelPaused, problem };
 
   const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));
-  return { paused: Boolean(sendingPaused), restored, channelPaused, notDue, surging, channels: Object.fromEntries(queues) };
+  return { paused: Boolean(sendingPaused), restored, wentBack, channelPaused, notDue, surging, channels: Object.fromEntries(queues) };
 }
 
 /** @param {List} list */

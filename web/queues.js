@@ -12,7 +12,7 @@ import { discard, offerResume, pause, resume, showInDialog } from './sending.js'
 /**
  * @typedef {import('./flows.js').Queue} Queue
  * @typedef {import('./flows.js').Recent} Recent
- * @typedef {{paused?: boolean, restored?: boolean, channelPaused?: boolean, notDue?: number, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
+ * @typedef {{paused?: boolean, restored?: boolean, wentBack?: boolean, channelPaused?: boolean, notDue?: number, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
  */
 
 const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
@@ -77,7 +77,8 @@ function cause() {
 function problems() {
   const found = queues.filter(isOld).map(({ name, oldestAgeMs }) =>
     [`${channelName(name)}:`, `the oldest message has waited ${span(oldestAgeMs / 1000)}. Look for a flood below.`, 'warn']);
-  if (paused && withoutFlows?.restored) found.unshift(['Sending is paused because a backup was restored', 'No message or webhook goes out until you click “Resume sending” below. First run the repair that the restore printed, so that nobody gets what they have turned off since the backup.', 'warn']);
+  if (paused && withoutFlows?.wentBack) found.unshift(['Sending is paused because Redis went back to an earlier state', 'No message or webhook goes out until you click “Resume sending” below. First repeat the unsubscribes and erasures that were lost, and discard the messages that were already sent.', 'warn']);
+  else if (paused && withoutFlows?.restored) found.unshift(['Sending is paused because a backup was restored', 'No message or webhook goes out until you click “Resume sending” below. First run the repair that the restore printed, so that nobody gets what they have turned off since the backup.', 'warn']);
   else if (paused) found.unshift(['Sending is paused on all nodes', 'No email, push notification, webhook fallback or message on a custom channel goes out until you click “Resume sending” below.', 'warn']);
 
   return [...surges(), ...found];

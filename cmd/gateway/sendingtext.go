@@ -23,6 +23,9 @@ func sendingText(state sdk.Sending) string {
 	var s screen
 	if state.Paused {
 		s.line("%s", pausedText)
+		if state.Detail != "" {
+			s.line("Details: %s.", printable(state.Detail))
+		}
 	} else {
 		s.line("Sending is not paused.")
 	}

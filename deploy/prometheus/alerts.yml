@@ -84,6 +84,16 @@ groups:
             behind. Unsubscribes, mutes and topics may be missing. On a Cluster, the gateway's log
             names the shard. Restore a backup if needed.
 
+      - alert: HeraldRedisWentBack
+        expr: herald_sending_paused_by_setback == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Sending is paused because Redis went back by more than 30 seconds
+          description: >-
+            No email, push notification or webhook goes out. Repeat the unsubscribes and erasures
+            that were lost, and discard the messages that were already sent. Then run
+            `gateway sending resume`.
+
       - alert: HeraldRedisEvicts
         expr: increase(herald_redis_evicted_keys_total[1h]) > 0
         labels: {severity: critical}

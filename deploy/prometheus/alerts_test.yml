@@ -31,6 +31,7 @@ tests:
       - {series: 'herald_recipients_total{decision="failed_open"}', values: 5+0x120}
       - {series: 'herald_webhook_disabled', values: 0+0x120}
       - {series: 'herald_sending_paused', values: 0+0x120}
+      - {series: 'herald_sending_paused_by_setback', values: 0+0x120}
       - {series: 'herald_delivery_oldest_age_seconds{channel="email"}', values: 290+0x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="retried"}', values: 0+9x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="dropped"}', values: 5+0x120}
@@ -81,6 +82,7 @@ tests:
       - {series: 'herald_recipients_total{decision="failed_open"}', values: 0+1x120}
       - {series: 'herald_webhook_disabled', values: 1+0x120}
       - {series: 'herald_sending_paused', values: 1+0x120}
+      - {series: 'herald_sending_paused_by_setback', values: 1+0x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="retried"}', values: 0+9x120}
       - {series: 'herald_outbox_items_total{outbox="webhook",outcome="dropped"}', values: 0+1x120}
       - {series: 'herald_fallback_total{outcome="unreached"}', values: 0+9x120}
@@ -116,6 +118,7 @@ tests:
           - {labels: '{alertname="HeraldRedisUnsafe"}', value: 1}
           - {labels: '{alertname="HeraldWritesUnprotected"}', value: 1}
           - {labels: '{alertname="HeraldRedisDataLost"}', value: 1}
+          - {labels: '{alertname="HeraldRedisWentBack"}', value: 1}
           - {labels: '{alertname="HeraldRedisEvicts"}', value: 1}
           - {labels: '{alertname="HeraldErrors"}', value: 1}
           - {labels: '{alertname="HeraldPanic"}', value: 1}

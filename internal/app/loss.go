@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -10,15 +11,22 @@ import (
 )
 
 // A node detects a loss of data by a counter on every primary, which it increments every 2 s and within 0.1 s of a
-// change to preferences, contacts or topics.
+// change to preferences, contacts or topics. After a loss of more than 30 s, it pauses sending.
 //
-// Limit: Not every loss of data is noticed. A node cannot see a loss from before its start, or one of only the last
-// 2 s of writes (0.1 s for preferences, contacts and topics). No alert fires then, so monitor Redis's restarts too.
+// Limit: Not every loss of data is noticed. A node cannot see a loss that happened before its start, or one of only the
+// last 2 s of writes (0.1 s for preferences, contacts and topics). No alert fires then, and sending is not paused, so
+// monitor Redis's restarts too.
 
 // lossWatch notices when Redis has lost data. It watches the routes of the modules before it.
 func lossWatch(g *Gateway) module.Module {
 	pulse := redisinfo.NewPulse(g.commands, g.node, redisinfo.PulseOptions{
 		Keys: g.keys, Budget: g.budget, Lost: g.dataLost, Unfit: func() bool { return g.broker.Bus().Trouble() != nil },
+		Reconnected: g.connector.Reconnected, Pause: g.sending.PauseAfterSetback,
+		ReloadPause: func(ctx context.Context) error {
+			_, err := g.sending.Refresh(ctx)
+			return err
+		},
+		DataAge: g.cfg.RetentionStore(g.commands).LimitsAge,
 	})
 	m := api.Losses(pulse)
 	m.Incident = g.lastLoss.Load
@@ -27,6 +35,7 @@ func lossWatch(g *Gateway) module.Module {
 	}
 	api.AfterWrites(g.modules, pulse.Soon)
 	m.Run, m.Subscribed = pulse.Run, pulse.Soon
+	g.sending.Setbacks = pulse
 	return m
 }
 

@@ -27,7 +27,7 @@ func TestALossIsCountedAndEndsWhatWasCached(t *testing.T) {
 	}
 	await.True(t, "the announcement is known", has("herald_announcements 1"))
 	await.True(t, "no loss", has("herald_redis_data_lost_total 0"))
-	await.True(t, "a beat", func() bool { return len(rdb.Keys(t.Context(), "herald:pulse:*").Val()) == 1 })
+	await.True(t, "a beat", func() bool { return rdb.Exists(t.Context(), "herald:setback1:{0}").Val() == 1 })
 	rdb.FlushAll(t.Context())
 	await.True(t, "the loss is counted", has("herald_redis_data_lost_total 1"))
 	await.True(t, "the announcement is forgotten", has("herald_announcements 0"))

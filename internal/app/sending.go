@@ -45,7 +45,7 @@ func sendingState(g *Gateway) module.Module {
 	g.flows = sourcestats.New(g.commands, g.keys, g.budget)
 	g.sending = sendcontrol.New(g.commands, g.keys, g.budget, func(paused bool) {
 		if paused {
-			g.log.Warn(api.SharedPause(g.sending.Cached()) + "; " + resumeAdvice)
+			g.log.Warn(api.PauseDetail(g.sending.Cached()))
 		} else {
 			g.log.Info("sending has resumed")
 		}
@@ -68,8 +68,6 @@ func sendingState(g *Gateway) module.Module {
 
 	return module.Module{Run: g.sending.Run}
 }
-
-const resumeAdvice = "to resume, run gateway sending resume, or use the dashboard"
 
 // tellSendingChanged implements api.SendingDeps.Tell. A node that does not respond still reads the change by itself
 // before it sends anything.
@@ -160,7 +158,7 @@ func (s *sendingSettings) storedFindings(rdb redisx.Commands, keys redisx.Keyspa
 
 	state, err := sendcontrol.New(rdb, keys, timeout, nil).Refresh(context.Background())
 	if err == nil && state.Paused { // doctor's other checks report a Redis failure
-		findings = append(findings, redisinfo.Finding{Name: "sending", Level: redisinfo.Warn, Text: api.SharedPause(state), Advice: resumeAdvice})
+		findings = append(findings, redisinfo.Finding{Name: "sending", Level: redisinfo.Warn, Text: api.SharedPause(state), Advice: api.ResumeAdvice(state)})
 	}
 
 	return findings

@@ -5,7 +5,8 @@
 // Every message must be checked against the pause and the discards, together called the state, so each node keeps a
 // copy of the state. Before a node acts on a copy older than maxAge, it compares the copy's version with the one in
 // Redis. Whoever changes the state also tells all nodes to do so at once. While Redis is down, a node acts on its last
-// copy. A node that has never read the state sends nothing.
+// copy. A node that has never read the state sends nothing, and neither does one that has reconnected to Redis and has
+// not yet checked whether Redis has gone back.
 package sendcontrol
 
 import (
@@ -56,12 +57,22 @@ var (
 	discardScript = lua.Script("eval", "discard.lua")
 )
 
+// SetbackCheck finds out whether Redis has gone back. redisinfo.Pulse implements it.
+type SetbackCheck interface {
+	// Checked reports whether the check covers everything that the node has read so far. It may wait for Redis.
+	Checked() bool
+	// Overdue reports whether a necessary check has failed. It never waits.
+	Overdue() bool
+}
+
 // Store reads and writes the operator's pause and discards, and keeps this node's copy of them. It is safe for
 // concurrent use. Its methods fail with redisx.ErrUnavailable.
 type Store struct {
 	// OnResume is called when this node learns that the operator has resumed sending, even if sending was not paused.
 	// It must not block. It is optional, and must be set before the Store is used.
 	OnResume func()
+	// Setbacks holds all messages while it has not checked. It is optional, and must be set before the Store is used.
+	Setbacks SetbackCheck
 
 	// Static after construction.
 	rdb     redisx.Commands
@@ -70,7 +81,8 @@ type Store struct {
 
 	// key names the Redis hash that holds the state. Its field "version" holds a random string that every change
 	// replaces, and "paused" is "1" during a pause, or restoredPause and a time. Each discard has a field named by
-	// Discard.field, whose value is Discard.Before.
+	// Discard.field, whose value is Discard.Before. "setback" is the value of "paused" that PauseAfterSetback has last
+	// stored, and "setback <tag>" the ID of a primary's last setback.
 	key string
 
 	refreshing sync.Mutex                // held during a refresh, so that an older state cannot replace a newer one
@@ -172,8 +184,12 @@ func (s *Store) current(ctx context.Context) (*State, error) {
 func (s *Store) isStale() bool { return !s.failing.Load() && time.Since(*s.checked.Load()) > maxAge }
 
 // MustHold reports whether this node must hold back the messages of all channels now. That is the case during a pause,
-// and if the state has never been read.
+// if the state has never been read, and until the node has checked for a setback.
 func (s *Store) MustHold() bool {
+	if s.isUnchecked() {
+		return true
+	}
+
 	state, err := s.current(context.Background())
 
 	return err != nil || state.Paused
@@ -181,10 +197,17 @@ func (s *Store) MustHold() bool {
 
 // MustHoldWebhooks is MustHold for webhooks other than fallbacks, which only the pause after a restore holds.
 func (s *Store) MustHoldWebhooks() bool {
+	if s.isUnchecked() {
+		return true
+	}
+
 	state, err := s.current(context.Background())
 
 	return err != nil || state.Restored()
 }
+
+// isUnchecked must be called before the state is read, because the check may begin a pause.
+func (s *Store) isUnchecked() bool { return s.Setbacks != nil && !s.Setbacks.Checked() }
 
 // Discarded reports whether a discard covers the notification with this frame, according to this node's copy of the
 // state. locked has the same meaning as in State.DiscardsOf.
@@ -211,10 +234,19 @@ func (s *Store) SetPaused(ctx context.Context, paused bool) error {
 
 // PauseAfterRestore begins a pause that also holds webhooks.
 func (s *Store) PauseAfterRestore(ctx context.Context) error {
-	return s.storePause(ctx, restoredPause+strconv.FormatInt(time.Now().UnixMilli(), 10))
+	return s.storePause(ctx, restoredNow())
 }
 
-func (s *Store) storePause(ctx context.Context, value string) error {
+// PauseAfterSetback is PauseAfterRestore for a primary that has gone back, which a hash tag names. It pauses only once
+// for each id, so that a resume holds.
+func (s *Store) PauseAfterSetback(ctx context.Context, tag string, id int64) error {
+	return s.storePause(ctx, restoredNow(), "setback "+tag, id)
+}
+
+func restoredNow() string { return restoredPause + strconv.FormatInt(time.Now().UnixMilli(), 10) }
+
+// storePause runs pause.lua with args after the new version.
+func (s *Store) storePause(ctx context.Context, args ...any) error {
 	// This node notices a resume by comparing the new state with its earlier copy, so make sure that it has a copy.
 	if s.state.Load() == nil {
 		_, _ = s.Refresh(ctx)
@@ -223,7 +255,7 @@ func (s *Store) storePause(ctx context.Context, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	err := pauseScript.Run(ctx, s.rdb, []string{s.key}, rand.Text(), value).Err()
+	err := pauseScript.Run(ctx, s.rdb, []string{s.key}, append([]any{rand.Text()}, args...)...).Err()
 
 	return redisx.Wrap("store the pause", err)
 }
@@ -258,6 +290,9 @@ func (s *Store) Cached() *State { return cmp.Or(s.state.Load(), &State{}) }
 // message says how the node behaves in the meantime. Otherwise Problem returns "".
 func (s *Store) Problem() string {
 	switch {
+	case s.Setbacks != nil && s.Setbacks.Overdue():
+		return "this node sends no email, push notification or webhook until it has checked that Redis has not gone back; " +
+			"Redis must accept writes for that"
 	case !s.failing.Load():
 		return ""
 	case s.state.Load() == nil:

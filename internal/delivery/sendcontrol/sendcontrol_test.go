@@ -175,3 +175,48 @@ func TestACopyIsPublishedWithItsBroadcast(t *testing.T) {
 		t.Errorf("a direct notification: %d", got)
 	}
 }
+
+func TestASetbackPausesOnlyOnce(t *testing.T) {
+	t.Parallel()
+	s, ctx := New(redistest.Start(t).Client(), redisx.Keyspace{}, time.Minute, nil), t.Context()
+
+	for _, step := range []struct {
+		name             string
+		do               func() error
+		paused, wentBack bool
+	}{
+		{"a setback", func() error { return s.PauseAfterSetback(ctx, "0", 7) }, true, true},
+		{"the operator's pause", func() error { return s.SetPaused(ctx, true) }, true, true},
+		{"a resume", func() error { return s.SetPaused(ctx, false) }, false, false},
+		{"another shard's setback", func() error { return s.PauseAfterSetback(ctx, "1", 7) }, true, true},
+		{"a resume", func() error { return s.SetPaused(ctx, false) }, false, false},
+		{"the first setback again", func() error { return s.PauseAfterSetback(ctx, "0", 7) }, false, false},
+		{"the operator's pause", func() error { return s.SetPaused(ctx, true) }, true, false},
+		{"a new setback", func() error { return s.PauseAfterSetback(ctx, "0", 8) }, true, true},
+	} {
+		err := step.do()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		state, err := s.Refresh(ctx)
+		if err != nil || state.Paused != step.paused || state.WentBack != step.wentBack || s.MustHoldWebhooks() != step.wentBack {
+			t.Errorf("after %s: %+v, %v", step.name, state, err)
+		}
+	}
+}
+
+type failedCheck struct{}
+
+func (failedCheck) Checked() bool { return false }
+func (failedCheck) Overdue() bool { return true }
+
+func TestNodeSendsNothingUntilItHasCheckedForASetback(t *testing.T) {
+	t.Parallel()
+	s := New(redistest.Start(t).Client(), redisx.Keyspace{}, time.Minute, nil)
+	s.Setbacks = failedCheck{}
+
+	if !s.MustHold() || !s.MustHoldWebhooks() || s.Problem() == "" {
+		t.Errorf("it holds messages: %t, webhooks: %t, and says %q", s.MustHold(), s.MustHoldWebhooks(), s.Problem())
+	}
+}

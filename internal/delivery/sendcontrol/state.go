@@ -58,6 +58,7 @@ func (d Discard) field() string {
 type State struct {
 	Paused     bool
 	RestoredAt int64 // the time of the restore that began the pause, in Unix ms; 0 for any other pause
+	WentBack   bool  // that restore was not made by Herald: a node has found that Redis has gone back
 
 	version  string
 	discards map[Selector][]Discard
@@ -66,7 +67,7 @@ type State struct {
 // restoredPause precedes State.RestoredAt in the field "paused".
 const restoredPause = "restored "
 
-// Restored reports whether sending is paused because a backup was restored.
+// Restored reports whether sending is paused because a backup was restored, or because Redis has gone back.
 func (s *State) Restored() bool { return s.RestoredAt != 0 }
 
 func parseState(fields map[string]string) *State {
@@ -74,6 +75,7 @@ func parseState(fields map[string]string) *State {
 
 	if at, ok := strings.CutPrefix(fields["paused"], restoredPause); ok {
 		s.RestoredAt, _ = strconv.ParseInt(at, 10, 64) // otherwise it is an ordinary pause
+		s.WentBack = fields["setback"] == fields["paused"]
 	}
 
 	for field, value := range fields {

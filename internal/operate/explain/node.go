@@ -98,5 +98,6 @@ func (e *Explainer) ask(ctx context.Context, userID string) *facts {
 	}
 	f.sending.shared = e.Sending != nil && e.Sending.Paused()
 	f.sending.restored = f.sending.shared && e.Sending.Cached().Restored()
+	f.sending.wentBack = f.sending.restored && e.Sending.Cached().WentBack
 	return f
 }

@@ -15,6 +15,7 @@ type sendingPauses struct {
 	nodes, paused int
 	shared        bool // POST /sending/pause has paused all nodes
 	restored      bool // a restore has
+	wentBack      bool // that restore is a setback of Redis
 }
 
 func (p *sendingPauses) add(a membership.Answer) {
@@ -71,9 +72,13 @@ func (p *sendingPauses) explain(s Step) Step {
 		if p.restored {
 			cause = " Sending is paused because a backup was restored."
 		}
+		if p.wentBack {
+			cause = " Sending is paused because Redis went back to an earlier state."
+			remedy = "This message may already have been sent, or the user may have turned it off since."
+		}
 
 		s.Detail += cause + " It is checked again when sending resumes."
-		remedy = "To resume sending, use the dashboard, or run gateway sending resume."
+		remedy = sentences(remedy, "To resume sending, use the dashboard, or run gateway sending resume.")
 	}
 
 	if p.allPaused() {

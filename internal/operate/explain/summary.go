@@ -232,6 +232,8 @@ func (m *emailFacts) paused() Finding {
 	case m.channel.unserved:
 		found.Text = "No gateway has a mail server configured, so no email is sent to anybody."
 		found.Advice = "Tell whoever operates Herald."
+	case m.sending.wentBack:
+		found.Text = "Herald has paused all sending because its storage went back to an earlier state, so no email is sent to anybody."
 	case m.sending.allPaused(), m.sending.shared:
 		found.Text = "The operator has paused all sending, so no email is sent to anybody."
 	case m.channel.pause != "":

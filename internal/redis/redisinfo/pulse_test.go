@@ -14,7 +14,7 @@ import (
 // pulseOn returns a Pulse that has begun, and a function that returns what its next successful beat finds.
 func pulseOn(t *testing.T, rdb redisx.Commands) (*Pulse, func() []Loss) {
 	var found []Loss
-	p := NewPulse(rdb, "node", PulseOptions{Budget: time.Minute, Lost: func(l Loss) { found = append(found, l) }})
+	p := NewPulse(rdb, "node", new(deployment).options(func(l Loss) { found = append(found, l) }))
 	next := func() []Loss {
 		found, p.placed = nil, time.Time{}
 		await.True(t, "Redis responds", func() bool { return rdb.Ping(t.Context()).Err() == nil })
@@ -47,8 +47,8 @@ func TestAPulseTellsALossFromARestart(t *testing.T) {
 		if got := next(); len(got) > 0 != step.lost || step.lost && got[0].Empty != step.empty {
 			t.Errorf("%s: %+v", step.name, got)
 		}
-		if got, left := next(), rdb.TTL(ctx, p.key("0")).Val(); got != nil || left <= 0 {
-			t.Errorf("after %s: %+v, and the key lives for %v", step.name, got, left)
+		if got := next(); got != nil {
+			t.Errorf("after %s: %+v", step.name, got)
 		}
 	}
 	if p.Losses() != 3 {
@@ -61,7 +61,9 @@ func TestAPulseNoticesAFailoverThatLostWrites(t *testing.T) {
 	primary, replicas := redistest.StartReplicated(t, 1)
 	p, next := pulseOn(t, primary.Client())
 	promoted := replicas[0].Client()
-	await.True(t, "the replica has the count", func() bool { return promoted.HGet(t.Context(), p.key("0"), "beats").Val() == "2" })
+	await.True(t, "the replica has the count", func() bool {
+		return int64(promoted.ZScore(t.Context(), p.current[0], "node").Val()) == p.counters[p.current[0]].last
+	})
 	promoted.Do(t.Context(), "replicaof", "no", "one")
 	next()
 	p.rdb = promoted
@@ -104,9 +106,9 @@ func TestAPulseNeedsOnlyTheCommandsOfTheTrial(t *testing.T) {
 	if err := rdb.Do(ctx, rules...).Err(); err != nil {
 		t.Fatal(err)
 	}
-	_, next := pulseOn(t, rdb)
+	p, next := pulseOn(t, rdb)
 	rdb.FlushAll(ctx)
-	if got := next(); len(got) != 1 {
+	if got := next(); len(got) != 1 || !p.Checked() {
 		t.Errorf("found %+v", got)
 	}
 }

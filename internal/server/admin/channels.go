@@ -44,6 +44,7 @@ type channelList struct {
 
 	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
 	Restored      bool `json:"restored,omitempty"`      // a restore has begun that pause
+	WentBack      bool `json:"wentBack,omitempty"`      // that restore is a setback of Redis
 	Surging       bool `json:"surging,omitempty"`
 }
 
@@ -77,6 +78,7 @@ func (a *Admin) channels(w http.ResponseWriter, r *http.Request) {
 	if a.Sending != nil {
 		state := a.Sending()
 		list.SendingPaused, list.Restored = state.Paused, state.Restored()
+		list.WentBack = state.WentBack
 	}
 
 	err := a.addWaiting(r.Context(), &list)

@@ -22,6 +22,9 @@ const SendingPaused = "HERALD_SENDING=paused: this node sends no email, push not
 
 // SharedPause describes the pause of all nodes.
 func SharedPause(state *sendcontrol.State) string {
+	if state.WentBack {
+		return "sending is paused because Redis went back to an earlier state: no node sends email, push notifications, badges or webhooks"
+	}
 	if state.Restored() {
 		return "sending is paused because a backup was restored: no node sends email, push notifications, badges or webhooks"
 	}
@@ -29,7 +32,25 @@ func SharedPause(state *sendcontrol.State) string {
 	return "sending is paused: no node sends email, push notifications, badges or webhook fallbacks"
 }
 
-var metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
+// ResumeAdvice says how to end the pause of all nodes.
+func ResumeAdvice(state *sendcontrol.State) string {
+	const resume = "to resume, run gateway sending resume, or use the dashboard"
+	if state.WentBack {
+		return "first repeat the unsubscribes and erasures that were lost, and discard the messages that were already sent; " + resume
+	}
+
+	return resume
+}
+
+// PauseDetail describes the pause of all nodes, and says how to end it.
+func PauseDetail(state *sendcontrol.State) string {
+	return SharedPause(state) + "; " + ResumeAdvice(state)
+}
+
+var (
+	metricSendingPaused = module.NewMetric("sending_paused", "1 while sending is paused for all nodes, or this node runs with HERALD_SENDING=paused.")
+	metricSetbackPause  = module.NewMetric("sending_paused_by_setback", "1 while sending is paused because Redis went back by more than 30 seconds.")
+)
 
 // SendingDeps holds the dependencies of the routes under /sending.
 type SendingDeps struct {
@@ -70,12 +91,15 @@ func Sending(d SendingDeps) module.Module {
 			case d.NodePaused:
 				fields["sending"] = map[string]string{"status": "paused", "detail": SendingPaused}
 			case d.Store.Paused():
-				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(SharedPause(d.Store.Cached())+"; "+d.Store.Problem(), "; ")}
+				fields["sending"] = map[string]string{"status": "paused", "detail": strings.TrimSuffix(PauseDetail(d.Store.Cached())+"; "+d.Store.Problem(), "; ")}
 			case d.Store.Problem() != "":
 				fields["sending"] = map[string]string{"status": "failing", "detail": d.Store.Problem()}
 			}
 		},
-		Metrics: func(m module.Metrics) { m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused())) },
+		Metrics: func(m module.Metrics) {
+			m.Gauge(metricSendingPaused, module.OneIf(d.NodePaused || d.Store.Paused()))
+			m.Gauge(metricSetbackPause, module.OneIf(d.Store.Cached().WentBack))
+		},
 	}
 }
 
@@ -133,7 +157,12 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 		return nil, err
 	}
 
-	return map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}, nil
+	response := map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}
+	if state.Paused {
+		response["detail"] = PauseDetail(state)
+	}
+
+	return response, nil
 }
 
 func (d SendingDeps) viewOf(ctx context.Context, source fallback.FlowSurvey, channel string, state *sendcontrol.State) sourceView {

@@ -1293,6 +1293,8 @@ class Sending(TypedDict):
     """Whether `pause_sending` has paused sending. It doesn't reflect a node's own `HERALD_SENDING`
     setting.
     """
+    detail: NotRequired[str]
+    """Why sending is paused, and how to resume it. It is present only during a pause."""
     notDue: int
     """An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact."""
     channels: dict[str, SendingQueue]

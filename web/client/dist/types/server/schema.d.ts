@@ -669,6 +669,8 @@ export interface Sending {
      * setting.
      */
     paused: boolean;
+    /** Why sending is paused, and how to resume it. It is present only during a pause. */
+    detail?: string;
     /** An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. */
     notDue?: number;
     /** The queue of each channel: `email`, `webpush`, `mobile` and your custom channels. */

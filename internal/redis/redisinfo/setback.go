@@ -1,0 +1,159 @@
+package redisinfo
+
+import (
+	"context"
+	"embed"
+	"time"
+
+	"herald/internal/redis/redisx"
+)
+
+const (
+	// maxLoss is how far Redis may go back without a pause of sending.
+	maxLoss = 30 * time.Second
+	// Once a primary has the beats of more than maxNodes nodes, those older than beatsKept are removed. That must be
+	// longer than any outage that a node sits through.
+	maxNodes  = 1000
+	beatsKept = 30 * 24 * time.Hour
+	// checkRetry is how long Checked leaves Redis alone after a check has failed.
+	checkRetry = time.Second
+)
+
+//go:embed *.lua
+var luaFiles embed.FS
+
+var (
+	lua = &redisx.Lua{Name: "pulse", Files: luaFiles, Defaults: redisx.Settings{
+		"MAX_LOSS": maxLoss.Milliseconds(), "MAX_NODES": maxNodes, "KEPT": beatsKept.Milliseconds(),
+	}}
+
+	setbackScript = lua.Script("eval", "setback.lua")
+)
+
+// check says how recently a primary was found to be intact.
+type check struct {
+	key, shard string
+	at         time.Time // when the last successful beat began; zero before the first
+	unsettled  bool      // a later beat has found a loss or a new mark, and has failed to handle it
+	failed     bool      // the last beat has failed
+}
+
+// Checked reports whether this node may act on what it has read from Redis so far. After a reconnect, it first beats,
+// which pauses sending if Redis has gone back. So call it before you look at the pause.
+func (p *Pulse) Checked() bool {
+	asked := time.Now()
+	if p.covers(asked) {
+		return true
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if !p.covers(asked) && time.Since(p.checkFailed) > checkRetry {
+		p.beatLocked(context.Background())
+
+		if !p.covers(asked) {
+			p.checkFailed = time.Now()
+		}
+	}
+
+	return p.covers(asked)
+}
+
+// Overdue reports whether a primary needs a check, and its last beat has failed. It never waits for a beat.
+func (p *Pulse) Overdue() bool {
+	for _, c := range *p.checks.Load() {
+		if c.failed && p.isStale(c) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// covers reports whether the checks apply to everything that the node has read before a time.
+func (p *Pulse) covers(read time.Time) bool {
+	for _, c := range *p.checks.Load() {
+		if c.at.Before(read) && p.isStale(c) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// isStale reports whether a key's primary may have other data than at its last check. A primary that is merely down
+// is not stale, so that one shard of a Cluster does not stop the messages of the others.
+func (p *Pulse) isStale(c check) bool {
+	if c.unsettled || c.at.IsZero() {
+		return c.unsettled
+	}
+
+	return redisx.Shard(context.Background(), p.rdb, c.key) != c.shard || p.o.Reconnected(c.shard).After(c.at)
+}
+
+// settle runs setback.lua, and pauses sending if any node has found that necessary. surviving is this node's running
+// time as the primary had it before the current beat.
+func (p *Pulse) settle(ctx context.Context, c *counter, surviving int64) error {
+	limited, cancel := context.WithTimeout(ctx, p.o.Budget)
+	defer cancel()
+
+	ownLoss := c.confirmed - max(surviving, c.since)
+
+	// The data of release 0.14.0 has no mark, like an empty Redis, but it is older than this node's last beat. How
+	// much older is unknown, so only a loss as short as that of a crash is let through.
+	hasOldData := false
+	if surviving < c.since && ownLoss > maxStep.Milliseconds() {
+		age, err := p.o.DataAge(limited, redisx.Shard(limited, p.rdb, c.key))
+		if err != nil {
+			return err
+		}
+
+		hasOldData = age > time.Since(c.at)+maxLoss
+	}
+
+	now := p.wallTime()
+	state := setbackFamily.Key(p.o.Keys, c.tag)
+	reply, err := setbackScript.Run(limited, p.rdb, []string{c.key, state}, p.node, now, c.confirmed, ownLoss, c.mark, hasOldData).Int64Slice()
+	if err != nil {
+		return err
+	}
+
+	running, mark, pending := reply[0], reply[1], reply[2]
+	c.last = running
+
+	if mark != c.mark || pending != 0 {
+		c.unsettled = true
+
+		err = p.applyPause(ctx, c.tag, pending)
+		if err != nil {
+			return err
+		}
+	}
+
+	if running > c.confirmed+2*maxStep.Milliseconds() {
+		c.since = running
+	}
+
+	c.mark = mark
+	c.offset = now - running
+
+	return nil
+}
+
+// applyPause stores a pending pause, if there is one, and makes this node read the pause.
+func (p *Pulse) applyPause(ctx context.Context, tag string, pending int64) error {
+	if pending != 0 {
+		err := p.o.Pause(ctx, tag, pending)
+		if err != nil {
+			return err
+		}
+
+		limited, cancel := context.WithTimeout(ctx, p.o.Budget)
+		defer cancel()
+
+		p.rdb.HDel(limited, setbackFamily.Key(p.o.Keys, tag), "pending") // otherwise a node calls Pause again, which is harmless
+	}
+
+	return p.o.ReloadPause(ctx)
+}
