@@ -289,13 +289,15 @@ func (s *Store) Cached() *State { return cmp.Or(s.state.Load(), &State{}) }
 // Problem returns a message for the operator if this node cannot read the pause and the discards from Redis. The
 // message says how the node behaves in the meantime. Otherwise Problem returns "".
 func (s *Store) Problem() string {
+	isOverdue := s.Setbacks != nil && s.Setbacks.Overdue()
+
 	switch {
-	case s.Setbacks != nil && s.Setbacks.Overdue():
+	case isOverdue && !s.failing.Load():
 		return "this node sends no email, push notification or webhook until it has checked that Redis has not gone back; " +
 			"Redis must accept writes for that"
 	case !s.failing.Load():
 		return ""
-	case s.state.Load() == nil:
+	case isOverdue || s.state.Load() == nil:
 		return "this node cannot read the pause from Redis, so it sends no email, push notification or webhook"
 	default:
 		return "this node cannot read the pause from Redis, so it goes by what it last knew"

@@ -13,6 +13,6 @@ var (
 	})
 	_ = keyschema.Declare(keyschema.Family{
 		Name: "herald:pulse:{<number>}:<node…>", Type: keyschema.Hash, Ends: keyschema.AfterTime, Housekeeping: true,
-		Doc: "a node's counter on one primary, from release 0.14.0 or earlier; 30 days",
+		Doc: "a node's counter on one primary, which only earlier releases write; 30 days",
 	})
 )

@@ -197,6 +197,7 @@ func (p *Pulse) count(ctx context.Context, c *counter) (lost, empty bool) {
 
 	surviving := int64(score) - step
 	lost = surviving < c.last
+	empty = lost && surviving == 0
 	c.last = int64(score)
 	c.unsettled = c.unsettled || lost
 
@@ -205,10 +206,17 @@ func (p *Pulse) count(ctx context.Context, c *counter) (lost, empty bool) {
 	if c.at.IsZero() || drift.Abs() > maxStep || p.isStale(c.check) {
 		err = p.settle(ctx, c, surviving)
 	}
-	if err == nil {
-		c.check = check{key: c.key, shard: shard, at: began}
-		c.confirmed = c.last
+	if err != nil {
+		return lost, empty
 	}
 
-	return lost, lost && surviving == 0
+	c.check = check{key: c.key, shard: shard, at: began}
+	c.confirmed = c.last
+
+	// The beat itself may have reconnected. A shard that failed before the next one would hold all messages.
+	if p.isStale(c.check) {
+		p.Soon()
+	}
+
+	return lost, empty
 }

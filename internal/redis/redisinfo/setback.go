@@ -119,7 +119,9 @@ func (p *Pulse) settle(ctx context.Context, c *counter, surviving int64) error {
 		return err
 	}
 
-	running, mark, pending := reply[0], reply[1], reply[2]
+	running := reply[0]
+	mark := reply[1]
+	pending := reply[2]
 	c.last = running
 
 	if mark != c.mark || pending != 0 {
