@@ -1286,21 +1286,24 @@ class SendingQueue(TypedDict):
     """The ten sources with the most waiting messages, largest first."""
 
 
-class Sending(TypedDict):
-    """The state of outgoing email and push notifications, across all nodes."""
-
+class _Sending(TypedDict):
     paused: bool
     """Whether `pause_sending` has paused sending. It doesn't reflect a node's own `HERALD_SENDING`
     setting.
     """
-    detail: NotRequired[str]
-    """Why sending is paused, and how to resume it. It is present only during a pause."""
     notDue: int
     """An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact."""
     channels: dict[str, SendingQueue]
     """The queue of each channel: `email`, `webpush`, `mobile`, `webhook` and your custom channels."""
     recent: list[RecentFlow]
     """The sources with the most recipients in the last 24 hours, and in the last ten minutes."""
+
+
+class Sending(_Sending, total=False):
+    """The state of outgoing email and push notifications, across all nodes."""
+
+    detail: str
+    """Why sending is paused, and how to resume it. It is present only during a pause."""
 
 
 class _PauseResult(TypedDict):
