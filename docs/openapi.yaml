@@ -3403,6 +3403,9 @@ paths:
                     description: |
                       Whether sending is paused for all nodes. This doesn't reflect a single node's
                       `HERALD_SENDING` setting.
+                  detail:
+                    type: string
+                    description: Why sending is paused, and how to resume it. It is present only during a pause.
                   notDue:
                     description: |
                       The number of fallbacks and digests that are waiting for their due time, or

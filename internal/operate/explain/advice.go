@@ -70,6 +70,8 @@ func (e *Explainer) withFallback(ctx context.Context, f *facts, a Answer) Answer
 			a.Text += " " + fallbackVia(name) + " was skipped."
 		case s.State == Pending && f.sending.allPaused():
 			a.Text += " " + fallbackVia(name) + " is held by HERALD_SENDING=paused."
+		case s.State == Pending && f.sending.wentBack:
+			a.Text += " " + fallbackVia(name) + " is held, because Redis went back to an earlier state."
 		case s.State == Pending && f.sending.shared:
 			a.Text += " " + fallbackVia(name) + " is held, because the operator has paused sending."
 		case s.overdue:
