@@ -1,6 +1,6 @@
 -- Refunds a cost that was counted toward a rate limit. The limit's sliding window is a sorted set with one entry for
--- each script run that admitted a cost (window.lua). This script must not be used on a window from which blocks of the
--- limit are reserved in advance (ledger.lua).
+-- each script run that admitted a cost (window.lua). It refunds nothing of the blocks that nodes have reserved in
+-- advance (ledger.lua).
 --
 -- KEYS  1 the window's key
 -- ARGV  1 when the cost was admitted, in µs by Redis's clock
@@ -20,8 +20,9 @@ local found = redis.call('ZRANGE', key, '+inf', ARGV[1], 'BYSCORE', 'REV', 'WITH
 local entries = {}
 for i = 1, #found, 2 do
   local at, sum, cost, skew = parse({ found[i], found[i + 1] })
-  local less = at - skew == admitted and math.min(cost, missing) or 0
-  entries[#entries + 1] = { member = found[i], score = found[i + 1], sum = sum, cost = cost - less, skew = skew, less = less }
+  local isLedger = string.find(found[i], ',', 1, true)
+  local less = at - skew == admitted and not isLedger and math.min(cost, missing) or 0
+  entries[#entries + 1] = { member = found[i], score = found[i + 1], sum = sum, cost = cost - less, less = less }
   missing = missing - less
   if missing == 0 then break end
 end
@@ -39,8 +40,8 @@ for i = #entries, 1, -1 do
   cancelled = cancelled + e.less
   if cancelled > 0 then
     if e.cost > 0 then
-      local form = e.skew > 0 and '%016d:%d:%d' or '%016d:%d'
-      redis.call('ZADD', key, e.score, string.format(form, (e.sum - cancelled) % 1e15, e.cost, e.skew))
+      local rest = string.match(e.member, '^%d+:%d+(.*)')
+      redis.call('ZADD', key, e.score, string.format('%016d:%d', (e.sum - cancelled) % 1e15, e.cost) .. rest)
     end
     redis.call('ZREM', key, e.member)
   end

@@ -60,10 +60,10 @@ func (l *Limiter) Cancel(ctx context.Context, subject string, d Decision) error 
 	return l.cancelInRedis(ctx, l.Key(subject), d.Now, d.reserved)
 }
 
-// Revoke is like Cancel, but takes back a cost of n that Ask or Decide has admitted. It does nothing if the limit's
-// permits are taken in advance, as on a Redis Cluster, because then the cost has no entry of its own.
+// Revoke is like Cancel, but takes back n of the cost that Ask, Decide or Reserve has admitted. A cost that was paid with
+// permits taken in advance, as on a busy Redis Cluster, stays counted, because it has no entry of its own.
 func (l *Limiter) Revoke(ctx context.Context, subject string, n int, d Decision) error {
-	if l.permits != nil || !d.Allowed || d.FailedOpen || l.limit.Off() {
+	if !d.Allowed || d.FailedOpen || l.limit.Off() {
 		return nil
 	}
 

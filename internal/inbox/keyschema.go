@@ -18,7 +18,7 @@ var (
 	})
 	stateKey = keyschema.Declare(keyschema.Family{
 		Name: "user:{id}:state", Type: keyschema.Hash, Ends: keyschema.WithLog, Life: StateAfterLog, Counted: keyschema.Noun{One: "inbox", Many: "inboxes"},
-		Doc:   "`last` `seq` `read` `readAt` `seen` `seenAt` `changed` `undone` `imported` `trimmed` `unlisted` `trim1` `evictedFrom` `evictedUpTo` `np` `nw` `paused` `chosenAt`, the unread counters `counts1` and `sources1`, which are safe to delete, and `badge1` and `badge1:clearing` for an iPhone's [badge](mobile-push.md#show-the-unread-count-on-the-app-icon)",
+		Doc:   "`last` `seq` `read` `readAt` `seen` `seenAt` `changed` `undone` `imported` `trimmed` `unlisted` `trim1` `evictedFrom` `evictedUpTo` `np` `nw` `paused` `chosenAt` `retries1` `retriesEnd1`, the unread counters `counts1` and `sources1`, which are safe to delete, and `badge1` and `badge1:clearing` for an iPhone's [badge](mobile-push.md#show-the-unread-count-on-the-app-icon)",
 		Shows: keyschema.Whole("inbox", showState),
 	})
 	expiringKey = keyschema.Declare(keyschema.Family{

@@ -14,8 +14,8 @@ import (
 // Broadcasts takes notifications for topics and for everyone (broadcast.Broadcasts).
 type Broadcasts interface {
 	Accept(ctx context.Context, d *notify.Draft, to *notify.Audience, when notify.When, idem broker.Idempotency) (id string, replayed bool, err error)
-	// Accepted reports whether a request is a retry.
-	Accepted(ctx context.Context, idem broker.Idempotency) bool
+	// RecordOwner returns the name that stands in for a user in the key of a broadcast's idempotency record.
+	RecordOwner() string
 	// Warnings returns the warnings for the response to a request.
 	Warnings(ctx context.Context, d *notify.Draft, to *notify.Audience) []string
 }
@@ -31,7 +31,7 @@ func (p *Publisher) publishBroadcast(ctx context.Context, r *Request) (body []by
 	warnings := p.Broadcasts.Warnings(ctx, &r.drafts[0], item.Audience)
 	id, replayed, err := p.Broadcasts.Accept(ctx, &r.drafts[0], item.Audience, item.When, r.Idempotency)
 	if err != nil {
-		return nil, false, err
+		return nil, replayed, err
 	}
 	body, err = p.render(r, []Receipt{{Broadcast: id, Warning: strings.Join(warnings, "; ")}})
 	return body, replayed, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"herald/internal/channel/email/emailcontent"
 	"herald/internal/notify"
@@ -58,9 +59,8 @@ func hasFilesOrReplyList(item *notify.BatchItem) bool {
 	return several || len(item.Email.Attachments) > 0
 }
 
-// publishWithEmails is like publish, but for a request whose items use email features (see isEmailFeature). Before
-// publishing, it gives each email an ID and validates it.
-func (p *Publisher) publishWithEmails(ctx context.Context, client string, r *Request) (Outcome, error) {
+// prepareEmails gives each email of a request an ID, and validates it.
+func (p *Publisher) prepareEmails(r *Request) {
 	for i := range r.Items {
 		if hasEmail(&r.Items[i]) {
 			r.Items[i].EmailID = emailcontent.IDFor(r.Items[i].Email)
@@ -83,8 +83,6 @@ func (p *Publisher) publishWithEmails(ctx context.Context, client string, r *Req
 	if r.Batch && r.Idempotency.Key != "" && p.Emails != nil && r.has(isEmailFeature) {
 		r.Idempotency.Print = idempotent.Fingerprint("email1", []byte(r.Idempotency.Print))
 	}
-
-	return p.publish(ctx, client, r)
 }
 
 // storeWithEmails stores the request's emails, and then calls store. The emails are kept unless it is certain that no
@@ -113,12 +111,9 @@ func (p *Publisher) storeWithEmails(ctx context.Context, r *Request) (body []byt
 
 	if err := p.Emails.Put(ctx, publishes); err != nil {
 		// The emails could not be stored. The request can still succeed if it is a retry, and the earlier attempt has
-		// stored everything. That is certain only if one idempotency record has the results of all its notifications.
-		hasOneRecord := r.scheduled == 0 && (p.Broker.Single() || len(r.drafts) == 1)
-		if !hasOneRecord || !p.isRetry(ctx, r) {
-			return nil, false, err
-		}
-		if len(r.drafts) > 1 && !p.Broker.Completed(ctx, r.Idempotency, len(r.drafts)) {
+		// stored everything.
+		stored := p.findStored(ctx, r)
+		if stored == nil || slices.Contains(stored, false) {
 			return nil, false, err
 		}
 	}
@@ -144,7 +139,9 @@ func (r *Request) isRejection(err error) bool {
 	_, full := errors.AsType[*schedule.FullError](err)
 	_, running := errors.AsType[*idempotent.RunningError](err)
 
-	return full || running || errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch)
+	mismatch := errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch)
+
+	return full || running || mismatch || errors.Is(err, broker.ErrMayBeRetry)
 }
 
 // warnOfEmail returns the warnings about an item's email. f is the fallback that applies to the item, which is either

@@ -61,12 +61,12 @@ func TestOnlyUsersWhomAStoppedRequestMissedHaveAFailure(t *testing.T) {
 	}
 }
 
-func TestStoppedRequestCountsTowardALimitInMemory(t *testing.T) {
+func TestOnlyTheStoredPartOfAStoppedRequestCountsTowardALimitInMemory(t *testing.T) {
 	t.Parallel()
 
-	p, _ := stopPartway(t, "")
+	p, done := stopPartway(t, "")
 
-	if left := p.Limit.Check(t.Context(), "c", 0).Remaining; left != 1000-largeAudience {
+	if left := p.Limit.Check(t.Context(), "c", 0).Remaining; left != 1000-done {
 		t.Errorf("%d of the limit are left", left)
 	}
 }

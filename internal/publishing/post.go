@@ -2,10 +2,13 @@ package publishing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
+	"herald/internal/redis/redisx"
+	"herald/limiter"
 )
 
 // The fast path for publishes serves a Cluster if the limit is off or high enough for blocks. A request with a key
@@ -31,7 +34,7 @@ func (p *Publisher) Post(client string, r *Request, answered func(out Outcome, e
 	key := p.Limit.Key(client)
 
 	var permit broker.Admission
-	ok := !p.needsReservation(r) || p.reserveAtOnce(client, r)
+	ok := !p.needsLookup(r) && (!p.needsReservation(r) || p.reserveAtOnce(client, r))
 	if ok {
 		permit, ok = p.permit(key)
 	}
@@ -49,35 +52,42 @@ func (p *Publisher) Post(client string, r *Request, answered func(out Outcome, e
 		key = ""
 	}
 	p.Broker.Post(p.job(r, key), func(err error, last bool) {
-		respond(answered, last, func() (Outcome, error) {
-			if permit.Asked {
-				r.job.Admission = permit
-			}
-			out, err := p.admitted(r, err)
-			p.finish(client, r, out, err)
-			return out, err
-		})
+		if permit.Asked {
+			r.job.Admission = permit
+		}
+		p.finishPosted(client, r, p.decision(r, err), err, answered, last)
 	})
 }
 
 // postWithLocalLimit is Post for a limit in memory, which decides before Redis is called.
 func (p *Publisher) postWithLocalLimit(client string, r *Request, answered func(out Outcome, err error, last bool)) {
 	decision := p.Limit.Ask(context.Background(), client, 1)
-	done := func(err error, last bool) {
-		respond(answered, last, func() (Outcome, error) {
-			out, err := p.outcome(r, decision, err)
-			p.finish(client, r, out, err)
-
-			return out, err
-		})
-	}
-
 	if !decision.Allowed {
-		done(ErrDenied, true)
+		p.finishPosted(client, r, decision, ErrDenied, answered, true)
 		return
 	}
 
-	p.Broker.Post(p.job(r, ""), done)
+	p.Broker.Post(p.job(r, ""), func(err error, last bool) { p.finishPosted(client, r, decision, err, answered, last) })
+}
+
+// finishPosted responds to a request whose job has ended with jobErr. Unless the request was published or rejected for
+// overload, finish may call Redis, and so it needs a goroutine.
+func (p *Publisher) finishPosted(client string, r *Request, decision limiter.Decision, jobErr error, answered func(Outcome, error, bool), last bool) {
+	published := jobErr == nil && decision.Allowed && !r.job.Replayed
+	if published || errors.Is(jobErr, redisx.ErrOverloaded) {
+		p.finishJob(client, r, decision, jobErr, answered, last)
+		return
+	}
+
+	go p.finishJob(client, r, decision, jobErr, answered, true) // within the budgets; the caller waits for answered
+}
+
+func (p *Publisher) finishJob(client string, r *Request, decision limiter.Decision, jobErr error, answered func(Outcome, error, bool), last bool) {
+	respond(answered, last, func() (Outcome, error) {
+		out, err := p.outcome(r, decision, jobErr)
+
+		return p.finish(context.Background(), client, r, out, err)
+	})
 }
 
 // permit spends a local permit, and returns it as the publish script would. Without Permits none is

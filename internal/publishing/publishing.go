@@ -8,20 +8,19 @@
 // On a Redis Cluster that holds for each user of a request: a request
 // succeeds if it did for one user, and the others' receipts have the error.
 //
-// On a Redis Cluster, the rate limit is checked before the publish, so a failed publish counts. A batch
-// with scheduled items publishes to its first unscheduled user first; if that fails, nothing takes
-// effect. After a partial failure, Idempotency-Replay appears once a retry has nothing left to publish.
+// retry.go recognizes the retry of a request without an idempotency key, and cost.go says what a retry costs.
+//
+// On a Redis Cluster, a batch with scheduled items publishes to its first unscheduled user first; if that fails, nothing
+// takes effect. After a partial failure, Idempotency-Replay appears once a retry has nothing left to publish.
 package publishing
 
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"slices"
 	"sync/atomic"
 
-	"herald/internal/channel/email/emailcontent"
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
@@ -73,6 +72,7 @@ type Publisher struct {
 	// WorkspaceLimit is by workspace, across clients, and counts as Limit does. nil: there is none.
 	WorkspaceLimit *limiter.Limiter
 
+	unsaved unsavedRequests
 	denials *denials        // set by LogDenials
 	checks  []*channelCheck // set by WarnVia
 	direct  *atomic.Uint64  // set by Copier; counts the requests that are no broadcasts
@@ -103,40 +103,44 @@ type Outcome struct {
 // Its errors are Refused, ErrDenied and those of the broker, the schedule and the
 // idempotency records.
 func (p *Publisher) Publish(ctx context.Context, client string, r *Request) (Outcome, error) {
-	publish := p.publish
 	if r.has(isEmailFeature) {
-		publish = p.publishWithEmails
+		p.prepareEmails(r)
+	}
+	r.markBatch()
+
+	if p.needsLookup(r) {
+		r.Refused = p.lookUp(ctx, r)
 	}
 
-	out, err := publish(ctx, client, r)
-	p.finish(client, r, out, err)
-	return out, err
+	out, err := p.publish(ctx, client, r)
+
+	return p.finish(ctx, client, r, out, err)
 }
 
-// finish records how a request has ended. With a limit in memory, a request that Redis could not take costs
-// nothing, or the retries during an outage would use up the limit. A request that has stopped partway
-// keeps its whole cost.
-func (p *Publisher) finish(client string, r *Request, out Outcome, err error) {
-	_, stoppedPartway := errors.AsType[*broker.IncompleteError](err)
+// finish publishes a request once more if it has turned out to be a retry, and records how it has ended.
+func (p *Publisher) finish(ctx context.Context, client string, r *Request, out Outcome, err error) (Outcome, error) {
+	if p.needsSecondTry(ctx, r, err) {
+		p.settleLimits(client, r, &out, err)
+		out, err = p.publish(ctx, client, r)
+	}
+
+	p.settleLimits(client, r, &out, err)
 
 	if err == nil {
 		p.Limit.CountFailedOpen(out.Decision)
-	} else if !stoppedPartway && (errors.Is(err, redisx.ErrUnavailable) || errors.Is(err, redisx.ErrOverloaded)) {
-		p.Limit.Refund(client, out.Decision)
 	} else if errors.Is(err, ErrDenied) {
 		p.denials.record(client, out, err)
-	} else if r.reserved != nil && (r.isRejection(err) || errors.Is(err, emailcontent.ErrFilesFull)) {
-		// The workspace's limit does not count this request, so it cannot keep such requests from using up the
-		// publisher's. If the refund fails, the cost counts until it leaves the time window.
-		_ = p.Limit.Revoke(context.Background(), client, len(r.drafts), out.Decision)
+	}
+	if denial, ok := errors.AsType[*WorkspaceError](err); ok {
+		p.WorkspaceLimit.Count(denial.Decision)
 	}
 
-	p.settleReservations(r, err)
 	p.rememberFailure(client, r, err)
+
+	return out, p.finishKeyless(ctx, r, err)
 }
 
 func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Outcome, error) {
-	r.markBatch()
 	if p.needsReservation(r) {
 		if out, err := p.admitToWorkspaces(ctx, client, r); err != nil {
 			return out, err
@@ -149,17 +153,15 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 	if p.Recipients != nil && p.Recipients.Overloaded() {
 		return Outcome{Decision: p.Limit.Ask(ctx, client, 0)}, redisx.ErrOverloaded
 	}
-	cost := len(r.drafts)
-	if r.Refused != nil {
-		cost = 0
-	}
-	out := Outcome{Decision: p.Limit.Ask(ctx, client, cost)}
+	out := Outcome{Decision: p.Limit.Ask(ctx, client, r.cost())}
 	switch {
 	case !out.Decision.Allowed:
 		return out, ErrDenied
 	case r.Refused != nil:
 		return out, r.Refused
 	}
+
+	r.charged = r.cost()
 
 	store := p.store
 	if r.has(hasEmail) {
@@ -176,7 +178,7 @@ func (p *Publisher) publish(ctx context.Context, client string, r *Request) (Out
 }
 
 // store publishes or schedules a request that has passed the limits, and returns the response.
-func (p *Publisher) store(ctx context.Context, r *Request) (body []byte, replayed bool, _ error) {
+func (p *Publisher) store(ctx context.Context, r *Request) (body []byte, replayed bool, err error) {
 	if r.broadcast() {
 		return p.publishBroadcast(ctx, r)
 	}
@@ -186,12 +188,12 @@ func (p *Publisher) store(ctx context.Context, r *Request) (body []byte, replaye
 		return p.publishScheduled(ctx, r)
 	}
 
-	failedOpen, err := p.mark(ctx, r.drafts)
+	r.failedOpen, err = p.mark(ctx, r.drafts)
 	if err != nil {
 		return nil, false, err
 	}
 
-	receipts, replayed, err := p.publishNow(ctx, r.drafts, failedOpen, r.Idempotency)
+	receipts, replayed, err := p.publishNow(ctx, &r.job, r.drafts, r.failedOpen, r.Idempotency)
 	if err == nil {
 		body, err = p.render(r, receipts)
 	}
@@ -225,6 +227,14 @@ func (p *Publisher) publishScheduled(ctx context.Context, r *Request) (body []by
 	return body, replayed, err
 }
 
+// immediateHalf returns the idempotency key under which a request that schedules publishes its other notifications.
+func (r *Request) immediateHalf() broker.Idempotency {
+	idem := r.Idempotency
+	idem.Key += "\x00now" // no key of a client holds a control character
+
+	return idem
+}
+
 // incomplete is the answer to a request that failed for some users. As an error it is not
 // recorded with the idempotency key, so a repetition publishes for those users.
 type incomplete struct{ body []byte }
@@ -240,7 +250,7 @@ func (p *Publisher) Plain(r *Request) bool {
 
 // simple reports whether a request is one notification for now, with no lookup or expiry check before it.
 func (p *Publisher) simple(r *Request) bool {
-	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.Items[0].Many && !r.broadcast() && r.scheduled == 0 &&
+	return r.single() && r.stored == nil && !r.Items[0].Many &&
 		!isEmailFeature(&r.Items[0]) && p.Recipients == nil && !p.Broker.Boxes().PlansExpiry(&r.drafts[0])
 }
 
@@ -250,7 +260,8 @@ var errNoDecision = errors.New("the limiter's script failed")
 // publishAdmitted asks the limit and publishes in one script.
 func (p *Publisher) publishAdmitted(ctx context.Context, client string, r *Request) (Outcome, error) {
 	if !p.Limit.InMemory() {
-		return p.admitted(r, p.Broker.Do(ctx, p.job(r, p.Limit.Key(client))))
+		err := p.Broker.Do(ctx, p.job(r, p.Limit.Key(client)))
+		return p.outcome(r, p.decision(r, err), err)
 	}
 
 	decision := p.Limit.Ask(ctx, client, 1)
@@ -270,23 +281,24 @@ func (p *Publisher) job(r *Request, admitKey string) *broker.Job {
 	return &r.job
 }
 
-// admitted returns the result of the request's job as its own.
-func (p *Publisher) admitted(r *Request, err error) (Outcome, error) {
+// decision returns what the limit has decided in the script of the request's job, which has ended with err.
+func (p *Publisher) decision(r *Request, err error) limiter.Decision {
 	var undecided error
 	a := r.job.Admission
 	if !a.Asked {
 		undecided = cmp.Or(err, errNoDecision)
 	}
 
-	return p.outcome(r, p.Limit.Decide(1, a.Clock, a.Numbers, undecided), err)
+	return p.Limit.Decide(1, a.Clock, a.Numbers, undecided)
 }
 
-// outcome is admitted, given the limit's decision.
+// outcome returns the result of the request's job as its own.
 func (p *Publisher) outcome(r *Request, decision limiter.Decision, err error) (Outcome, error) {
 	out := Outcome{Decision: decision}
 	if !out.Decision.Allowed {
 		return out, ErrDenied
 	}
+	r.charged = 1
 	if err == nil {
 		out.Replayed = r.job.Replayed
 		out.Body, err = p.render(r, []Receipt{{Receipt: r.job.Receipts[0]}})
@@ -312,12 +324,14 @@ func (p *Publisher) plan(drafts []notify.Draft) {
 
 // publishNow publishes drafts that are marked. Those that a recipient does not want go to the
 // broker too: their receipts are part of the answer that it stores with the idempotency key.
-func (p *Publisher) publishNow(ctx context.Context, drafts []notify.Draft, failedOpen []bool, idem broker.Idempotency) ([]Receipt, bool, error) {
+func (p *Publisher) publishNow(ctx context.Context, job *broker.Job, drafts []notify.Draft, failedOpen []bool, idem broker.Idempotency) ([]Receipt, bool, error) {
 	if len(drafts) == 0 {
 		return nil, false, nil
 	}
 	p.plan(drafts)
-	published, replayed, err := p.Broker.Publish(ctx, drafts, idem)
+	*job = broker.Job{Drafts: drafts, Idempotency: idem}
+	err := p.Broker.Do(ctx, job)
+	published, replayed := job.Receipts, job.Replayed
 	receipts := make([]Receipt, len(published))
 	if err == nil || errors.Is(err, redisx.ErrUnconfirmed) { // it was stored, and its retry is a replay
 		failedOpen = p.keepFailedOpen(ctx, idem, failedOpen, replayed)
@@ -376,10 +390,9 @@ func (p *Publisher) schedule(ctx context.Context, r *Request, f schedule.Fence, 
 			return nil, err
 		}
 	}
-	idem := r.Idempotency
-	idem.Key += "\x00now" // no key of a client holds a control character
+	idem := r.immediateHalf()
 	if r.Idempotency.Key == "" {
-		idem = broker.Idempotency{Client: r.Idempotency.Client, Key: "\x00" + rand.Text(), Print: "-"}
+		idem = broker.Idempotency{Client: r.Idempotency.Client, Key: broker.GenerateKey(), Print: "-"}
 	}
 	idem.First = true
 	commit := p.Broker.RecordKey(idem, now[0].UserID)
@@ -387,7 +400,7 @@ func (p *Publisher) schedule(ctx context.Context, r *Request, f schedule.Fence, 
 	if err != nil {
 		return nil, err
 	}
-	receipts, _, err := p.publishNow(ctx, now, failedOpen, idem)
+	receipts, _, err := p.publishNow(ctx, &r.job, now, failedOpen, idem)
 	if err == nil || r.Idempotency.Key == "" {
 		p.Schedule.Confirm(ctx, list, commit)
 	}

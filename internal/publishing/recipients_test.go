@@ -38,7 +38,7 @@ func (advising) Accept(context.Context, *notify.Draft, *notify.Audience, notify.
 	return "b1", false, nil
 }
 
-func (advising) Accepted(context.Context, broker.Idempotency) bool { return false }
+func (advising) RecordOwner() string { return "jobs" }
 
 func (advising) Warnings(context.Context, *notify.Draft, *notify.Audience) []string {
 	return []string{"one", "two"}

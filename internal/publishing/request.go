@@ -17,7 +17,8 @@ type Request struct {
 	TraceParent string             // W3C trace context of all items; "" if none
 	Span        string             // traceparent of the span of this request; "" if it is not traced
 	Refused     error              // why the request is refused; it costs nothing then
-	Idempotency broker.Idempotency // zero: each request is a publish
+	Idempotency broker.Idempotency // without a Key, Publish may generate one
+	Body        []byte             // set if the request has no idempotency key; identifies its retries (retry.go)
 	// Render encodes the answer. receipts has one for each recipient of each good item,
 	// in order.
 	Render func(receipts []Receipt) ([]byte, error)
@@ -27,9 +28,13 @@ type Request struct {
 	whens     []notify.When  // of the drafts
 	scheduled int            // drafts that are for later
 
-	resumed  bool       // an earlier attempt has scheduled its notifications
-	job      broker.Job // of a plain request
-	reserved []charge   // in the limits of its workspaces, until it has ended
+	resumed    bool       // an earlier attempt has scheduled its notifications
+	continues  bool       // it has taken the generated key of an unfinished request
+	stored     []bool     // for each draft, whether an earlier attempt has stored it; nil if none is known to have
+	failedOpen []bool     // for each draft, whether its recipient's preferences were unavailable; may be nil
+	job        broker.Job // of the drafts that are not scheduled
+	charged    int        // to the publisher's limit
+	reserved   []charge   // in the limits of its workspaces, until it has ended
 }
 
 // Reset makes r a new request with the same Render, and keeps its memory. Nothing of the earlier one
@@ -92,6 +97,22 @@ func (r *Request) users() (scheduled, others []string) {
 	slices.Sort(scheduled)
 	slices.Sort(others)
 	return slices.Compact(scheduled), slices.Compact(others)
+}
+
+// single reports whether a request is one valid notification for one user, to be published now.
+func (r *Request) single() bool {
+	return r.Refused == nil && len(r.drafts) == 1 && !r.Batch && !r.broadcast() && r.scheduled == 0
+}
+
+// immediateUsers returns the recipient of each draft that is not scheduled.
+func (r *Request) immediateUsers() (userIDs []string) {
+	for i := range r.drafts {
+		if !r.whens[i].Scheduled() {
+			userIDs = append(userIDs, r.drafts[i].UserID)
+		}
+	}
+
+	return userIDs
 }
 
 func (r *Request) split() (later []schedule.Item, now []notify.Draft) {

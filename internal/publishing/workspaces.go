@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"herald/internal/channel/email/emailcontent"
+	"herald/internal/notify"
 	"herald/internal/publishing/schedule"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
@@ -58,14 +59,14 @@ func (p *Publisher) needsReservation(r *Request) bool {
 	return false
 }
 
-// charges returns the cost of a request for each of its workspaces.
+// charges returns the cost of a request's remaining drafts for each of its workspaces.
 func (r *Request) charges() []charge {
 	var list []charge
 	index := map[string]int{}
 
 	for i := range r.drafts {
 		workspace := r.drafts[i].Workspace
-		if workspace == "" {
+		if workspace == "" || (r.stored != nil && r.stored[i]) {
 			continue
 		}
 
@@ -80,7 +81,7 @@ func (r *Request) charges() []charge {
 }
 
 // admitToWorkspaces reserves a request's cost against the rate limits of its workspaces, or returns why the request is
-// rejected. A retry of an earlier request is admitted even if a workspace is over its limit.
+// rejected.
 func (p *Publisher) admitToWorkspaces(ctx context.Context, client string, r *Request) (Outcome, error) {
 	charges := r.charges()
 
@@ -91,7 +92,7 @@ func (p *Publisher) admitToWorkspaces(ctx context.Context, client string, r *Req
 	if len(charges) > 1 || p.denials.recent(client) {
 		denial = decideAll(ctx, charges, p.WorkspaceLimit.Check)
 		if denial == nil {
-			decision := p.Limit.Check(ctx, client, len(r.drafts))
+			decision := p.Limit.Check(ctx, client, r.cost())
 			if !decision.Allowed {
 				p.Limit.Count(decision)
 				return Outcome{Decision: decision}, ErrDenied
@@ -99,14 +100,12 @@ func (p *Publisher) admitToWorkspaces(ctx context.Context, client string, r *Req
 		}
 	}
 
-	if denial == nil {
+	if denial == nil && len(charges) > 0 {
 		denial = p.reserve(ctx, r, charges)
 	}
-	if denial == nil || p.isRetry(ctx, r) {
+	if denial == nil {
 		return Outcome{}, nil
 	}
-
-	p.WorkspaceLimit.Count(denial.Decision)
 
 	return Outcome{Decision: p.Limit.Check(ctx, client, 0)}, denial
 }
@@ -137,13 +136,14 @@ func (p *Publisher) reserve(ctx context.Context, r *Request, charges []charge) *
 func (p *Publisher) cancel(charges []charge) {
 	forEach(charges, func(c *charge) {
 		// If this fails, the cost keeps counting against the workspace until it leaves the limiter's time window.
-		_ = p.WorkspaceLimit.Cancel(context.Background(), c.workspace, c.decision)
+		_ = p.WorkspaceLimit.Revoke(context.Background(), c.workspace, c.cost, c.decision)
 	})
 }
 
 // settleReservations is called when a request has ended. It cancels the workspace reservations if the request has
-// stored nothing. Otherwise it keeps them, and counts one decision in the workspace limiter's statistics.
-func (p *Publisher) settleReservations(r *Request, err error) {
+// stored nothing. Otherwise it counts one decision in the workspace limiter's statistics. If the request was only
+// partly stored, it keeps the cost of the added drafts, and cancels the rest.
+func (p *Publisher) settleReservations(r *Request, added []*notify.Draft, partly bool, err error) {
 	charges := r.reserved
 	if charges == nil {
 		return
@@ -153,6 +153,17 @@ func (p *Publisher) settleReservations(r *Request, err error) {
 	if err != nil && r.storedNothing(err) {
 		p.cancel(charges)
 		return
+	}
+
+	if partly {
+		kept := map[string]int{}
+		for _, d := range added {
+			kept[d.Workspace]++
+		}
+		for i := range charges {
+			charges[i].cost = max(charges[i].cost-kept[charges[i].workspace], 0)
+		}
+		p.cancel(charges)
 	}
 
 	failedOpen := slices.IndexFunc(charges, func(c charge) bool { return c.decision.FailedOpen })
@@ -208,27 +219,4 @@ func forEach(charges []charge, f func(*charge)) {
 		all.Go(func() { f(&charges[i]) })
 	}
 	all.Wait()
-}
-
-// isRetry reports whether Redis has an idempotency record of this exact request, which has therefore passed the limits
-// before.
-func (p *Publisher) isRetry(ctx context.Context, r *Request) bool {
-	idem := r.Idempotency
-
-	switch {
-	case idem.Key == "":
-		return false
-	case r.broadcast():
-		return p.Broadcasts != nil && p.Broadcasts.Accepted(ctx, idem)
-	case r.scheduled > 0:
-		claimed, err := p.Idempotency(idem.Client).Claimed(ctx, idem.Key, idem.Print)
-		return err == nil && claimed
-	}
-
-	_, users := r.users()
-	if p.Broker.Single() { // on a single Redis server, all recipients share one idempotency record
-		users = users[:1]
-	}
-
-	return p.Broker.Recorded(ctx, idem, users...)
 }

@@ -59,7 +59,7 @@ var (
 	errFull          = &problem{status: 503, code: "unavailable", detail: "Redis is out of memory (maxmemory) and cannot store new data", retryAfter: 1}
 	errForbidden     = &problem{status: 503, code: "unavailable", detail: "Redis does not have or permit a command that this request needs; gateway doctor names it", retryAfter: 1}
 	errUnconfirmed   = &problem{status: 503, code: "unconfirmed", detail: "too few Redis replicas confirmed this request in time (HERALD_WAIT_REPLICAS); it may have taken effect, and a failover may undo it: retry it", retryAfter: 1}
-	errIncomplete    = &problem{status: 503, code: "unconfirmed", detail: "only some of this request's notifications were stored; retry it with the same Idempotency-Key to send the rest", retryAfter: 1}
+	errIncomplete    = &problem{status: 503, code: "unconfirmed", detail: "only some of this request's notifications were stored; send the same request again, with the same Idempotency-Key if it had one, to send the rest", retryAfter: 1}
 	errSession       = &problem{status: 404, code: "not_found", detail: "this session does not exist, or has ended"}
 	errScheduled     = &problem{status: 404, code: "not_found", detail: "this scheduled notification does not exist: it was delivered, cancelled or never scheduled"}
 	errRunning       = &problem{status: 409, code: "idempotency_in_progress", detail: "the first request with this Idempotency-Key is still running", retryAfter: 1}

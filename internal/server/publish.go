@@ -201,6 +201,9 @@ func readPublish(c *fiber.Ctx, r *publishing.Request, parse func(body []byte) ([
 		return err
 	}
 	r.Idempotency, err = idempotency(c, body)
+	if r.Idempotency.Key == "" {
+		r.Body = body
+	}
 	return err
 }
 

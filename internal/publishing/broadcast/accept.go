@@ -143,10 +143,8 @@ func (b *Broadcasts) Accept(ctx context.Context, d *notify.Draft, to *notify.Aud
 	return reply[0], replayed, b.broker.AwaitReplicas(ctx, Slot())
 }
 
-// Accepted reports whether Accept would replay the request with this idempotency key.
-func (b *Broadcasts) Accepted(ctx context.Context, idem broker.Idempotency) bool {
-	return b.broker.Recorded(ctx, idem, tag)
-}
+// RecordOwner returns the name that stands in for a user in the broker.RecordKey of a broadcast.
+func (*Broadcasts) RecordOwner() string { return tag }
 
 // exempt returns how many of the known announcements do not count against a new one.
 func (b *Broadcasts) exempt(when notify.When) int {

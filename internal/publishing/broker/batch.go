@@ -146,11 +146,16 @@ func (s *shard) publishBatch(_ context.Context, batch [][]*request) {
 	for _, c := range calls {
 		s.settle(c)
 	}
-	if slices.ContainsFunc(all, func(r *request) bool { return redisx.Moving(r.err) || r.trims != nil }) {
+	if slices.ContainsFunc(all, (*request).needsFollowUp) {
 		for _, r := range all {
 			r.split = true
 		}
 	}
+}
+
+// needsFollowUp reports whether the broker or its caller may call Redis again before the request gets its response.
+func (r *request) needsFollowUp() bool {
+	return r.err != nil || r.trims != nil || r.replayed || r.admission.Denied()
 }
 
 // settle gives the requests of a call the errors that callers get, and reports what they have caused.
@@ -161,6 +166,9 @@ func (s *shard) settle(c *call) {
 			r.err = c.err
 		} else if r.err == nil && r.waits() && !r.admission.Denied() {
 			r.err = c.unconfirmed
+			if !r.replayed {
+				r.added = len(r.drafts)
+			}
 		}
 		s.b.suspect(r.err)
 		r.err = s.failure(r.err)

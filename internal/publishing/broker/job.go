@@ -28,6 +28,8 @@ type Job struct {
 	guards []guard
 	script *redisx.Script
 
+	requests []*request // of the last run
+
 	// Memory for the usual job.
 	whole   request
 	list    [1]*request
@@ -46,12 +48,15 @@ type request struct {
 	record     string     // key of the idempotency record; "": none
 	print      string     // of the request with that key
 	commits    bool       // the record is one of Idempotency.First
+	lookedUp   bool       // Idempotency.LookedUp
 	admitKey   string
 	untraced   bool      // another request of its job reports the span of this round trip
 	weight     int       // of the drafts
 	deadline   time.Time // of the publisher's context; zero: none
 
-	done int // how many drafts its pieces have published; written by the publisher
+	// Written by the publisher.
+	done     int // how many drafts its pieces have published
+	repeated int // how many of those an earlier attempt had published
 
 	// Of a piece. A replay extends it back to the first draft, and to as many as the idempotency record has.
 	offset      int       // drafts of its request before it
@@ -60,6 +65,7 @@ type request struct {
 	// Written by the batch's sender.
 	receipts  []Receipt // as many as drafts
 	replayed  bool
+	added     int // how many drafts it has published after the repeated ones, even if no replica has confirmed them
 	admission Admission
 	err       error
 	trims     []<-chan struct{} // see startTrims
@@ -68,7 +74,7 @@ type request struct {
 
 // Do runs a job as Publish describes it.
 func (b *Broker) Do(ctx context.Context, j *Job) error {
-	j.Receipts, j.Replayed, j.Admission = nil, false, Admission{}
+	j.Receipts, j.Replayed, j.Admission, j.requests = nil, false, Admission{}, nil
 	if len(j.Drafts) == 0 {
 		j.Receipts = []Receipt{}
 		return nil
@@ -96,6 +102,22 @@ func (b *Broker) Do(ctx context.Context, j *Job) error {
 	only.publish(ctx, requests, len(j.Drafts) > 1, requests[0].weight)
 	b.awaitTrims(ctx, requests...)
 	return j.finish()
+}
+
+// Added returns the drafts that the job's last run has published, also if it has then failed. It leaves out the drafts
+// that an earlier attempt with the same idempotency key had published.
+func (j *Job) Added() (drafts []*notify.Draft) {
+	for _, r := range j.requests {
+		for i := r.repeated; i < min(r.repeated+r.added, len(r.drafts)); i++ {
+			place := i
+			if r.places != nil {
+				place = r.places[i]
+			}
+			drafts = append(drafts, &j.Drafts[place])
+		}
+	}
+
+	return drafts
 }
 
 // plannedFor is how long a job may take for which something is stored beforehand: pending scheduled entries,
@@ -126,13 +148,16 @@ func (b *Broker) whole(j *Job) []*request {
 	}
 	b.complete(&j.whole, j)
 	j.list[0] = &j.whole
-	return j.list[:]
+	j.requests = j.list[:]
+	return j.requests
 }
 
 // complete chooses the script of a job's request, and makes it run once for its idempotency key, if there is one.
 func (b *Broker) complete(r *request, j *Job) {
 	if idem := j.Idempotency; idem.Key != "" {
 		r.record, r.print, r.commits = b.RecordKey(idem, r.drafts[0].UserID), idem.Print, idem.First
+	} else {
+		r.lookedUp = idem.LookedUp
 	}
 	switch {
 	case j.script != nil:

@@ -14,6 +14,10 @@ var (
 		Name: "idempotency:<client>:<sha256 of the key>:{<number>}<hash>", Type: keyschema.Hash, Ends: keyschema.AfterTime,
 		Doc: "on a Cluster: a user's part of the response",
 	})
+	retriesKey = keyschema.Declare(keyschema.Family{
+		Name: "retries1:{<number>}<hash>", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "generated idempotency keys of identical requests that [wait for a retry](publishing.md#retry-without-a-key); 10 minutes",
+	})
 	searchedKey = keyschema.Declare(keyschema.Family{
 		Name: "herald:searched1", Type: keyschema.String, Ends: keyschema.AtErasure, Housekeeping: true,
 		Doc: "on a large Cluster: exists once a search has found no idempotency record of [a single server](cluster.md#2-copy-your-data)",

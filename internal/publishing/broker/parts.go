@@ -24,6 +24,7 @@ func (b *Broker) doParts(ctx context.Context, j *Job) error {
 	}
 
 	parts := b.parts(ctx, j)
+	j.requests = parts
 	others := parts
 	if j.Idempotency.First {
 		if b.run(ctx, j, parts[:1]); parts[0].err != nil {

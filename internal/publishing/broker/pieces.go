@@ -19,6 +19,9 @@ import (
 // maxCommands is the limit for the estimated commands in one run of a script.
 const maxCommands = 3000
 
+// OnePiece is the number of drafts up to which no request is divided.
+const OnePiece = 40
+
 // estimateCommands returns about the most commands that a script runs for a draft. It leaves out the occasional
 // cleanup of an inbox. A test in package app counts the real commands.
 func estimateCommands(d *notify.Draft) int {
@@ -85,7 +88,7 @@ func (r *request) nextPiece() *request {
 	piece.offset, piece.allReceipts = from, r.receipts
 	piece.drafts, piece.receipts = r.drafts[from:to], r.receipts[from:to]
 	piece.weight = weigh(piece.drafts)
-	piece.replayed = false
+	piece.replayed, piece.added = false, 0
 
 	if r.references != nil {
 		piece.references = r.references[from:to]
@@ -102,12 +105,16 @@ func (r *request) advance(piece *request) {
 	r.err = piece.err
 	r.trims = piece.trims
 	r.admission = piece.admission
+	r.added += piece.added
 	if r.err != nil {
 		return
 	}
 
 	r.replayed = piece.replayed && (r.replayed || r.done == 0)
 	r.done = piece.offset + len(piece.receipts)
+	if piece.replayed {
+		r.repeated = r.done
+	}
 
 	// A later piece must not overtake a copy that has failed. No retry helps a user with a foreign key, so that user
 	// does not hold up the others.

@@ -60,6 +60,10 @@ func expectStoredOnce(t *testing.T, b *Broker, drafts []notify.Draft, receipts [
 	}
 }
 
+func completed(t *testing.T, b *Broker, idem Idempotency, drafts []notify.Draft) bool {
+	return !slices.Contains(b.Stored(t.Context(), idem, (&Job{Drafts: drafts}).userIDs()), false)
+}
+
 func TestRetryCompletesARequestThatStoppedPartway(t *testing.T) {
 	t.Parallel()
 
@@ -68,7 +72,7 @@ func TestRetryCompletesARequestThatStoppedPartway(t *testing.T) {
 		drafts, idem := largeRequest(), Idempotency{Client: "c", Key: "k", Print: "p"}
 		stopPartway(t, b, drafts, idem)
 
-		if b.Completed(t.Context(), idem, len(drafts)) {
+		if completed(t, b, idem, drafts) {
 			t.Error("the request counts as completed")
 		}
 
@@ -78,7 +82,7 @@ func TestRetryCompletesARequestThatStoppedPartway(t *testing.T) {
 		}
 
 		receipts, replayed, err := b.Publish(t.Context(), drafts, idem)
-		if err != nil || replayed || !b.Completed(t.Context(), idem, len(drafts)) {
+		if err != nil || replayed || !completed(t, b, idem, drafts) {
 			t.Fatalf("the retry returned %v, %v", replayed, err)
 		}
 

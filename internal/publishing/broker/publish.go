@@ -4,7 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strings"
+
+	"github.com/redis/go-redis/v9"
 
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
@@ -45,6 +48,9 @@ type Idempotency struct {
 	// fails. So RecordKey names a key that exists as soon as anything is published. Others
 	// may depend on that key after an outage, so it lives for at least a day.
 	First bool
+
+	// LookedUp says that Resume was called for a request without a Key, so it never fails with ErrMayBeRetry.
+	LookedUp bool
 }
 
 // RecordKey returns the Redis key that a publish with this idempotency key creates, in the
@@ -84,14 +90,29 @@ func (b *Broker) Publish(ctx context.Context, drafts []notify.Draft, idem Idempo
 	return j.Receipts, j.Replayed, err
 }
 
-// Completed reports whether a single server's idempotency record has the results of all of a request's drafts.
-func (b *Broker) Completed(ctx context.Context, idem Idempotency, drafts int) bool {
+// Stored reports for each draft of a request whether an idempotency record has its result. userIDs holds the drafts'
+// recipients. A record that cannot be read has no results.
+func (b *Broker) Stored(ctx context.Context, idem Idempotency, userIDs []string) []bool {
 	ctx, cancel := b.budget(ctx)
 	defer cancel()
 
-	results := b.rdb.HGet(ctx, b.idempotencyKey(idem), answerField).Val()
+	keys := b.recordKeys(idem, userIDs)
+	distinct := slices.Compact(slices.Sorted(slices.Values(keys)))
+	answers := make([]*redis.StringCmd, len(distinct))
+	redisx.PipelineEach(ctx, b.rdb, distinct, func(p redisx.Pipeline, i int) { answers[i] = p.HGet(ctx, distinct[i], answerField) })
 
-	return len(strings.Fields(results)) == 1+2*drafts
+	results := map[string]int{}
+	for i, key := range distinct {
+		results[key] = len(strings.Fields(answers[i].Val())) / 2 // one ignored word, and then two for each draft
+	}
+
+	stored := make([]bool, len(keys))
+	for i, key := range keys {
+		stored[i] = results[key] > 0
+		results[key]--
+	}
+
+	return stored
 }
 
 // Published returns how many notifications this node has published, once for each recipient. It leaves out

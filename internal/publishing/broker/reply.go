@@ -96,6 +96,9 @@ func readLine(line string, receipts []Receipt) (replayed bool, _ error) {
 	case verdictMismatch:
 		return false, ErrMismatch
 	case verdictFailed:
+		if rest == "may be a retry" { // from steps.lua
+			return false, ErrMayBeRetry
+		}
 		return false, rejection(rest)
 	case verdictReplay:
 		cut(&rest, " ") // releases have stored the time there

@@ -99,7 +99,7 @@ func withError(calls []*call, is func(error) bool) (list []*call) {
 // failure returns what callers get for an error of a publish.
 func (s *shard) failure(err error) error {
 	switch {
-	case err == nil, err == ErrMismatch:
+	case err == nil, err == ErrMismatch, err == ErrMayBeRetry:
 		return err
 	case errors.Is(err, redis.ErrPoolTimeout), err == errLate:
 		return s.refused(redisx.ErrOverloaded)

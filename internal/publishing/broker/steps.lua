@@ -23,8 +23,9 @@
 --#fields user tail quiet:bool? ephemeral:bool? skip? here:bool?
 
 -- Applies the user's preferences, appends the notification and plans its fallback. Returns its entry
--- (append.lua), or nil if it is skipped or ephemeral. After an error nothing of it is stored.
-local function store(n)
+-- (append.lua), or nil if it is skipped or ephemeral. After an error nothing of it is stored. With mayBeRetry, it
+-- fails if an unfinished request is for this user (retries.go).
+local function store(n, mayBeRetry)
   if COLLAPSES then
     requireKeys(n)
   end
@@ -33,6 +34,10 @@ local function store(n)
   end
   local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', NO_WORKSPACES)
     or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone')
+  -- Few users have the field undone, and suspend.lua sets it too. So the check costs other users nothing.
+  if state[4] and mayBeRetry and (redis.call('HGET', n.state, 'retriesEnd1') or 0) + 0 > now then
+    error('may be a retry', 0)
+  end
   local noRecord = (not state[3] or n.policy or (WORKSPACES and not state[5])) and applyPreferences(n, state)
   if THINGS and n.mute and not n.skip then
     applyMute(n)
