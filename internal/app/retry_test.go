@@ -226,6 +226,27 @@ func TestOnlyTheSameRequestOfTheSameClientIsARetry(t *testing.T) {
 	nodes.expectStored("ana", 6)
 }
 
+func TestRetryRepeatsNoEphemeralOrSkippedNotification(t *testing.T) {
+	t.Parallel()
+
+	nodes := startRetryNodes(t, "REDIS_URL="+redistest.Start(t).URL())
+	expectAnswer(t, nodes.healthy.Backend("PUT", "/users/bo/preferences", `{"muted":["ads"]}`), 200, "")
+
+	for body, want := range map[string]string{
+		`{"userId":"ana","message":1,"ephemeral":true}`: `{"ok":true,"nodes":`,
+		`{"userId":"bo","message":1,"kind":"ads"}`:      `"skipped":"muted"`,
+	} {
+		nodes.expectUnconfirmed(body)
+
+		for _, replay := range []string{"true", ""} {
+			response := nodes.expectAccepted(body)
+			if !strings.Contains(response.Body, want) || response.Header.Get("Idempotency-Replay") != replay {
+				t.Errorf("%s: got %s and %v", body, response.Body, response.Header)
+			}
+		}
+	}
+}
+
 func TestUnconfirmedRequestIsForgottenAfterTenMinutes(t *testing.T) {
 	t.Parallel()
 
