@@ -495,7 +495,7 @@ paths:
 
         An invalid notification doesn't make the others fail, so check each entry of `results`. A
         batch with more than 40 recipients may be stored in several steps. If it stops partway, it
-        gets 503 `unconfirmed`, and a retry with the same `Idempotency-Key` sends the rest.
+        gets 503 `unconfirmed`, and a retry sends the rest.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -7344,7 +7344,8 @@ components:
           since.
         - If the request scheduled a notification for a user whom you have since erased, the
           repeated response has `-` in place of that user's ID.
-        - Retries and skipped notifications count toward the rate limit.
+        - Skipped notifications count toward the rate limit. A retry counts only the recipients that
+          remain.
       schema: { type: string, minLength: 1, maxLength: 257 }
       examples:
         repeated: { value: '"order-17-shipped"', summary: A key made from your own order number }
@@ -8333,7 +8334,8 @@ components:
         **When you retry after `unconfirmed`**
 
         - Send a notification again with the same `Idempotency-Key`. Only the recipients who were
-          missed get it.
+          missed get it. If it had no key, the same holds for the next identical request with the
+          same API key or token subject within ten minutes.
         - A retried deletion also waits for the replicas, so a 404 means that they have confirmed
           the deletion.
         - An unconfirmed logout doesn't delete the cookie, so that you can retry it. The retry ends
