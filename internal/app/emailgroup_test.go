@@ -66,7 +66,12 @@ func TestEmailsHaveThreadsAndTheOperatorsHeaders(t *testing.T) {
 	fields := []string{`"kind":"plain"`, `"collapseKey":"a"`, `"collapseKey":"b"`, `"group":{"key":"a"}`, `"group":{"key":"a"},"workspace":"w"`}
 	for round := 1; round <= 2; round++ {
 		for _, field := range fields {
-			g.Backend("POST", "/notify", fmt.Sprintf(`{"userId":"ana","message":%q,%[1]s,"fallback":{"after":1,"via":["email"]}}`, field))
+			more := field
+			if strings.Contains(field, "group") { // the groups of all kinds with one key share a thread
+				more += fmt.Sprintf(`,"kind":"k%d"`, round)
+			}
+
+			g.Backend("POST", "/notify", fmt.Sprintf(`{"userId":"ana","message":%q,%s,"fallback":{"after":1,"via":["email"]}}`, field, more))
 		}
 		server.Await(round * len(fields))
 	}

@@ -384,6 +384,7 @@ func playEventScenes(t *testing.T, scenes map[string]func(*office)) {
 		for name, scene := range scenes {
 			o.Run(name, func(t *testing.T) {
 				fresh := newOffice(t, o.rdb)
+				fresh.b.MixKinds() // the messages of such groups must still be right after an upgrade
 				fresh.must(o.rdb.FlushAll(t.Context()).Err())
 				scene(fresh)
 			})

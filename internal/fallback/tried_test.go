@@ -18,6 +18,7 @@ func TestADigestsResultMayArriveBeforeSendReturns(t *testing.T) {
 	// outcomes returns the positions of the events that are recorded as sent.
 	outcomes := func(lastEvent func(o *office) event) (sent []int) {
 		o := newOffice(t, redistest.Start(t).Client())
+		o.b.MixKinds()
 
 		first := o.eventOf("comment", "first", options)
 		o.f.handle(o.Context(), first.entry)

@@ -14,11 +14,11 @@ import (
 
 // groups is the part of a model that knows the events of each item.
 type groups struct {
-	newest map[string]notify.ID // by workspace and key
+	newest map[string]notify.ID // by workspace, kind and key
 	events map[notify.ID][]notify.Group
 
 	lives  map[notify.ID][]life // of each item's events
-	splits map[string]int       // by workspace and key
+	splits map[string]int       // by workspace, kind and key
 }
 
 // life is that of an event.
@@ -81,7 +81,7 @@ func (m *model) forgetEvents(item notify.ID, horizon time.Time) {
 
 // addEvent counts an event before it is added to the inbox, and returns the key by which it collapses.
 func (m *model) addEvent(d *notify.Draft, id notify.ID, now time.Time, retention time.Duration) string {
-	key := "\x00" + d.Workspace + "\x00" + d.Group.Key
+	key := "\x00" + d.Workspace + "\x00" + d.Kind + "\x00" + d.Group.Key
 	own := life{id: id, ttl: d.TTL, at: now, ends: now.Add(min(cmp.Or(d.TTL, retention), retention))}
 	old := m.Find(m.newest[key], now)
 

@@ -225,6 +225,7 @@ func stepModel(t *testing.T, b *node, m *model, user, text string, rng *rand.Ran
 				d.Workspace = []string{"", "acme", `"\`}[rng.IntN(3)]
 			} else if rng.IntN(2) == 0 {
 				d.Workspace, d.Group = someGroup(rng)
+				d.Kind = someKinds[max(0, rng.IntN(8)-5)] // mostly one kind, so that groups grow long
 			}
 		}
 		receipts := publish(t, b, batch...)

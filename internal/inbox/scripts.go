@@ -91,7 +91,7 @@ func (o Options) Settings() redisx.Settings {
 		"UNMARKED": markNone, "GONE": markGone, "READ": markRead, "UNREAD": markUnread,
 		"ARCHIVED": markArchived, "ARCHIVED_READ": markArchivedRead, "ARCHIVED_UNREAD": markArchivedUnread,
 		"HOLE": sortHole, "CHANGED": sortChanged, "COLLAPSE": sortCollapse, "EXPIRED": sortExpired, "REACHED": sortReached,
-		"GROUP": sortGroup, "GROUP_MARK": groupMark, "EARLIER": sortEarlier, "RELABELED": sortRelabeled, "RECALLABLE": recallable,
+		"GROUP": sortGroup, "GROUP_MARK": groupMark, "KIND_MARK": notify.KindMark, "EARLIER": sortEarlier, "RELABELED": sortRelabeled, "RECALLABLE": recallable,
 		"RUN": sortRun, "REMOVER": sortRemover, "PLANS": sortPlans, "WIDTH": int64(1) << sortBits, "LATE": verdictLate,
 		"BADGE_FIELD": BadgeField, "BELOW_BADGE": verdictBelowBadge,
 		"DEVICES": maxDevices, "STEP_BYTES": maxStepBytes, "ACK_RANGES": maxAckRanges, "HIDDEN_MARK": hiddenMark,

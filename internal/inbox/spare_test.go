@@ -101,6 +101,7 @@ func TestNoWayOfTrimmingTakesTheMention(t *testing.T) {
 func TestGroupsOfSeveralKindsDisplaceNothingThatIsSpared(t *testing.T) {
 	t.Parallel()
 	b := newNode(redistest.Start(t).Client(), broker.Options{Budget: patience, LogLength: 20})
+	b.broker.MixKinds()
 	mentions := publish(t, b, ofKind("mention"), ofKind("mention"))
 
 	for i := range 12 {
@@ -231,6 +232,7 @@ func BenchmarkFullLog(b *testing.B) {
 func TestTrimmingKeepsAMentionInsideAGroupOfComments(t *testing.T) {
 	brokertest.OnAllServers(t, func(t *testing.T, rdb redis.UniversalClient) {
 		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 20})
+		b.broker.MixKinds()
 
 		var group notify.ID
 		for _, kind := range []string{"mention", "comment"} {

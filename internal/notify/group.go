@@ -42,8 +42,12 @@ const fieldGroup = "group"
 // the two never meet. It is stored in Redis, so it can never change.
 const groupMark = "\x1f"
 
+// KindMark separates a group's collapse key from the hash of its kind, if it has one. See Draft.Replaces.
+const KindMark = "."
+
 // Replaces returns the collapse key of the notification's frame: the one that stands for its group,
-// workspace and thing, or else CollapseKey.
+// workspace and thing, or else CollapseKey. If a user's group of another kind already has that key, the publish
+// script appends KindMark and a hash of the notification's kind.
 func (d *Draft) Replaces() string {
 	if d.Group == nil {
 		return d.CollapseKey

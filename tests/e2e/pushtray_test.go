@@ -123,6 +123,14 @@ func TestIntegrationRecalledEventOfAGroupLeavesTheTray(t *testing.T) {
 
 	a.g.Backend("DELETE", fmt.Sprintf("/users/alice/notifications/%d?only=event", ids[0]), "")
 	a.awaitTray("other")
+
+	// An unread group of another kind doesn't keep a push open.
+	ids = a.show(`"message":{"title":"mention"},"group":{"key":"post"},"kind":"mention"`)
+	a.g.PublishBody(`{"userId":"alice","message":1,"group":{"key":"post"},"kind":"comment"}`)
+	a.awaitTray("mention other")
+
+	a.run(fmt.Sprintf(`herald.mark(%d, {read: true})`, ids[0]))
+	a.awaitTray("other")
 }
 
 func TestIntegrationPushClickReusesAWindow(t *testing.T) {

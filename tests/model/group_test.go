@@ -36,12 +36,8 @@ type group struct {
 	closed  bool    // an event has started a new group beside it
 }
 
-// wouldLoseTo reports whether an event would lose a part of its life if d joined, or one of another kind its buttons.
+// wouldLoseTo reports whether an event would lose a part of its life if d joined.
 func (it *item) wouldLoseTo(d draft) bool {
-	if it.kind != d.kind && it.action == "" && len(offered(it.message)) > 0 {
-		return true
-	}
-
 	outlives := func(e *event) bool { return d.ttl != 0 && (e.ttl == 0 || e.ttl > d.ttl) }
 
 	return slices.ContainsFunc(it.held(), outlives)

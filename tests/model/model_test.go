@@ -113,7 +113,7 @@ func (u *user) receive(d draft, of *broadcast) bool {
 	u.waits, u.keyed[d.scopedKey()] = fresh.quiet, d.number
 	u.items = slices.DeleteFunc(u.items, func(old *item) bool {
 		sameKey := d.collapseKey != "" && old.scopedKey() == d.scopedKey()
-		sameGroup := d.groupKey != "" && old.groupKey == d.groupKey && old.thing() == d.thing()
+		sameGroup := d.groupKey != "" && old.groupKey == d.groupKey && old.kind == d.kind && old.thing() == d.thing()
 		old.closed = old.closed || (sameGroup && old.wouldLoseTo(d))
 		replaced := !old.read && !old.closed && (sameKey || sameGroup)
 		if replaced {

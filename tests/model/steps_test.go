@@ -96,6 +96,10 @@ func (w *walker) newDraftAbout(t thing, groupKey string) (draft, object) {
 		}
 	}
 
+	if d.groupKey != "" && w.r.IntN(3) > 0 { // only events of one kind make a group grow
+		d.kind = "comment.new"
+	}
+
 	body := object{
 		"message": messageOf(d.message), "kind": d.kind, "workspace": d.workspace, "about": d.about, "ref": d.ref, "collapseKey": d.collapseKey,
 	}

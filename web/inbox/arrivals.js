@@ -1,12 +1,11 @@
 /** @typedef {import('./feed.js').Row} Row */
 
 /**
- * What a notification shares with one that replaces it.
+ * What a notification shares with one that replaces it. Each group has a collapse key of its own.
  *
  * @param {import('./list.js').Item} n
  */
-const lineageOf = ({group, collapseKey, workspace, about}) =>
-  (group ? JSON.stringify([group.key, workspace, about]) : collapseKey && JSON.stringify([collapseKey, workspace]));
+const lineageOf = ({collapseKey, workspace}) => collapseKey && JSON.stringify([collapseKey, workspace]);
 
 /** Holds new notifications back while rows must not move, and counts those that the user has yet to come to. */
 export class Arrivals {

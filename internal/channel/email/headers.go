@@ -151,8 +151,12 @@ func threadOf(l Letter) string {
 
 	// Ignore a damaged frame here, because Render reports it.
 	content, _ := delivery.Message{Frame: l.Frames[0]}.Content()
+	if content.Group != nil { // the groups of all kinds with one key share a thread, as they do with a resource
+		key, _, _ := strings.Cut(content.CollapseKey, notify.KindMark)
+		return key
+	}
 
-	return content.ScopedKey() // a group also has a collapse key
+	return content.ScopedKey()
 }
 
 // setThread makes all emails of a thread refer to the same root Message-ID. No email actually has that ID, so Herald

@@ -65,6 +65,49 @@ func TestRecallOfABroadcastCanRemoveItsWholeGroup(t *testing.T) {
 	}
 }
 
+// The groups of two kinds share a key and overlap in time, and both only count their middle events.
+func TestRecallOfABroadcastChangesOnlyTheGroupOfItsKind(t *testing.T) {
+	t.Parallel()
+
+	n := start(t, "REDIS_URL="+redistest.Start(t).URL())
+	n.members("add", "t", "ana")
+
+	sendBoth := func() {
+		for _, kind := range []string{"a", "b"} {
+			n.ok("POST", "/notify", `{"userId":"ana","kind":"`+kind+`","group":{"key":"g"},"message":1}`)
+		}
+	}
+	sendBoth()
+
+	var ids []string
+	for _, kind := range []string{"b", "a", "b"} {
+		id := n.send(`{"topics":["t"],"kind":"` + kind + `","group":{"key":"g"},"message":1}`)
+		n.reach(id, broadcast.Done)
+		ids = append(ids, id)
+	}
+	for range 8 {
+		sendBoth()
+	}
+
+	recall := func(id, kind string, want int) {
+		n.ok("DELETE", "/broadcasts/"+id, "")
+		n.reach(id, broadcast.Recalled)
+
+		got := n.ok("GET", "/users/ana/inbox?kind="+kind, "").Body
+		if !strings.Contains(got, fmt.Sprintf(`"count":%d,`, want)) {
+			t.Errorf("want %d events of the kind %s in %s", want, kind, got)
+		}
+	}
+	recall(ids[0], "b", 10)
+
+	var inbox struct{ Items []struct{ ID int64 } }
+	n.ok("GET", "/users/ana/inbox?kind=b", "").Decode(t, &inbox)
+	n.ok("DELETE", fmt.Sprintf("/users/ana/notifications/%d?only=group", inbox.Items[0].ID), "")
+
+	recall(ids[2], "a", 10)
+	recall(ids[1], "a", 9)
+}
+
 // Release 0.13.0 records a recall without only=event like this. It removes a group only where the broadcast is the
 // newest event.
 func TestRunningRecallKeepsItsMeaning(t *testing.T) {

@@ -105,9 +105,12 @@ func (b *Broker) refer(ctx context.Context, drafts ...*notify.Draft) (references
 		}
 
 		if planned(d) && urges(d) {
-			text := via.UrgeMark + inbox.CollapseName(d.Replaces())
-			list = append(list, delayed.Addition{UserID: d.UserID, Text: text, Delay: time.Second})
-			places = append(places, i)
+			// The script has yet to choose between the group's two possible keys.
+			for _, suffix := range []string{"", notify.KindMark + inbox.NoteOf(d).Kind} {
+				text := via.UrgeMark + inbox.CollapseName(d.Replaces()) + suffix
+				list = append(list, delayed.Addition{UserID: d.UserID, Text: text, Delay: time.Second})
+				places = append(places, i)
+			}
 		}
 	}
 	if len(list) == 0 {

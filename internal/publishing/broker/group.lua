@@ -21,7 +21,7 @@
 
 --#include start.lua collapse.lua inbox/inbox.lua inbox/edits.lua inbox/tidy.lua inbox/tally.lua inbox/earlier.lua inbox/flow.lua
 --#include inbox/plans.lua inbox/flow.lua inbox/traces.lua hold.lua split.lua times.lua
---#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH
+--#settings SINGLE_SERVER URGE_MARK SHARDED GROUP GROUP_MARK EARLIER PLANS RECALLABLE RETENTION WIDTH KIND_MARK
 --#fields eventUrgency? eventDigest? eventKind? eventRule? eventChannels?
 
 local MOST_PLANNERS = 32 -- before the last, not counting those for which the group holds an owed event
@@ -43,7 +43,8 @@ local function emptyGroup(box, name)
   }
 end
 
--- Returns the user's unread group with a row's collapse key, or an empty one.
+-- Returns the user's unread group with a row's collapse key, or an empty one. Its `lastFrame` is that of the last item
+-- with the key, even if the user has read it.
 local function loadGroup(n)
   local box, old = openInbox(n, SHARDED), holderOfKey(n)
   local known = { collapseKey = n.collapseKey, box = box, old = old, entry = nil }
@@ -53,16 +54,17 @@ local function loadGroup(n)
     return group
   end
   local read, archived = standing(box, old, markOf(box, old))
-  local entry
-  if not read and not archived then
+  local ended = read or archived
+  if not ended then
     survey(box) -- the collapse needs it, and the item is often the oldest entry
-    entry = entryOf(box, old)
   end
+  local entry = entryOf(box, old)
+  group.lastFrame = entry and entry[2][FRAME]
   for _, member in ipairs(redis.call('ZRANGEBYSCORE', box.changes, span(GROUP, old, old))) do
     group.before[string.sub(member, 1, 1)] = member
   end
   local before = group.before
-  if not entry then -- a group that has ended keeps its fallback, in case it is marked as unread, and its events
+  if ended or not entry then -- a group that has ended keeps its fallback, in case it is marked as unread, and its events
     group.before = { a = before.a, o = not before.h and before.o or nil }
     if before.a and before.h and headerOf(before.h) ~= '.' then -- a recall needs the actors of its forgotten events
       local renamed = 'a' .. n.collapseKey .. digits(old) .. string.sub(before.a, #n.collapseKey + 2)
@@ -93,14 +95,32 @@ local function loadGroup(n)
   return group
 end
 
+-- Returns the group that an event may join, and the event's tail with that group's collapse key, which it also sets in
+-- the row. The first kind that uses a key gets it as it is, so that it shares its group with nodes of older releases.
+-- Each other kind adds its hash to the key, and goes on doing so when the plain key is free again.
+local function groupOfKind(n, text)
+  local suffix = KIND_MARK .. n.eventKind
+  local name = n.log .. n.collapseKey
+  if not unsaved[name .. suffix] and not redis.call('ZSCORE', n.changes, 'k' .. n.collapseKey .. suffix) then
+    local group = unsaved[name] or loadGroup(n)
+    if not hasOtherKind(group, n) then
+      return group, text
+    end
+  end
+
+  n.collapseKey = n.collapseKey .. suffix
+  return unsaved[name .. suffix] or loadGroup(n), (string.gsub(text, '"collapseKey":"[^"]*', '%0' .. suffix, 1))
+end
+
 -- Returns a notification's tail. For the event of a group, it has the numbers and actors so far.
 local function countEvent(n, text)
   counted = nil
   if not n.collapseKey or string.sub(n.collapseKey, 1, #GROUP_MARK) ~= GROUP_MARK then
     return text
   end
-  local group = unsaved[n.log .. n.collapseKey] or loadGroup(n)
-  local split = needsNewGroup(group, n, text)
+  local group
+  group, text = groupOfKind(n, text)
+  local split = needsNewGroup(group, n)
   if split then
     group = emptyGroup(group.box, n.collapseKey .. (group.id and digits(group.id) or group.old))
   end

@@ -15,7 +15,7 @@
 --   - The last one that waits for each timer. A timer is either an entry in the queue of fallbacks, or a digest window,
 --     which collects events for one combined message. Several events can share a timer. If the earlier ones get no
 --     message, the last one still causes a message when that timer is due, instead of at the class's next timer.
---   - A few more, if the class is rare among the group's last events, as mentions are among comments.
+--   - A few more, if the class is rare among the group's last events, as urgent ones may be.
 
 --#include inbox/earlier.lua inbox/traces.lua
 --#settings RECALLABLE

@@ -10,16 +10,16 @@ import (
 
 // These recalls also change the digests, which internal/inbox does not know.
 
-// RecallEvent removes one of the events that a group holds, given the id of its publish. For a
-// notification without a group it is inbox.Boxes.Recall.
+// RecallEvent removes one event of a group, given the id of its publish. For a notification without a group it is
+// inbox.Boxes.Recall.
 func (b *Broker) RecallEvent(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
 	found, rewound, err := b.boxes.RecallEvent(ctx, userID, id)
 	b.leaveDigests(ctx, userID, rewound)
 	return found, err
 }
 
-// RecallFromGroup is like RecallEvent, but also removes an event that its group only counts. origin is the ID of the
-// group's first event, or 0 if that is not known.
+// RecallFromGroup is like RecallEvent, but does not search for the group of an event that is only counted. origin is
+// the ID of that group's first event, or 0.
 func (b *Broker) RecallFromGroup(ctx context.Context, userID string, id, origin notify.ID) (found bool, err error) {
 	found, rewound, err := b.boxes.RecallMatch(ctx, userID, inbox.Match{ID: id, Event: true, Origin: origin})
 	b.leaveDigests(ctx, userID, rewound)

@@ -25,7 +25,7 @@ import (
 // some row has. Redis therefore holds several forms of each script, and learns one when it first replies NOSCRIPT.
 // Calls with different forms for one user never share a round trip, so that retry keeps their order.
 //
-// Loading one entry of a log costs as much as nine simple commands. Only split.lua decodes a message, but the
+// Loading one entry of a log costs as much as nine simple commands. No script decodes a message, but the
 // order of a frame's first fields is part of the stored format.
 
 //go:embed *.lua
@@ -104,6 +104,10 @@ func (s *scripts) assemble(script *redisx.Script, settings redisx.Settings) *red
 	return s.boxes.FollowLimits(script, settings)
 }
 
+// MixKinds lets a group take events of any kind. Tests call it before the first publish, to make the groups that release
+// 0.14.0 has stored.
+func (b *Broker) MixKinds() { b.scripts.settings["MIXES_KINDS"] = true }
+
 // settings returns the settings of the scripts, without any feature. Those that commands take are strings.
 func settings(o Options, clustered bool) redisx.Settings {
 	s := resources.Settings(o.forInbox())
@@ -115,7 +119,7 @@ func settings(o Options, clustered bool) redisx.Settings {
 		"SKIP_MUTED":       strconv.Itoa(int(notify.SkipMuted)),
 		"SKIP_MUTED_THING": strconv.Itoa(int(notify.SkipMutedThing)), "SKIP_MUTED_IN_WORKSPACE": strconv.Itoa(int(notify.SkipMutedInWorkspace)),
 		"EPHEMERAL_HEAD": notify.EphemeralHead, "QUIET_FIELD": notify.QuietField, "QUIET_MARK": pubsub.QuietMark,
-		"URGE_MARK": via.UrgeMark,
+		"URGE_MARK": via.UrgeMark, "MIXES_KINDS": false,
 
 		"RECORD_LIFE": milliseconds(cmp.Or(o.IdempotencyTTL, defaultIdempotencyTTL)),
 

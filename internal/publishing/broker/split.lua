@@ -1,17 +1,17 @@
 -- Part of the publish script for groups. A group combines several notifications, called its events, into one inbox
 -- item. This file decides whether a new event must start a new group instead of joining the existing one.
 --
--- A group's inbox item takes the ttl and the buttons of its newest event. So an event starts a new group if joining
--- would shorten the life of an earlier event, or would hide the unused buttons of an event of another kind. It also
--- starts one if the group has no room for another class of pending events (hold.lua).
+-- A group has one kind. Its inbox item takes the ttl of its newest event, so an event starts a new group if joining
+-- would shorten the life of an earlier event. It also starts one if the group has no room for another class of pending
+-- events (hold.lua).
 --
 -- In this file, `group` is the result of loadGroup in group.lua, and `n` is the new event's row of arguments
 -- (start.lua). A frame is the JSON of a stored notification. A group stores ("holds") only some of its events, and
 -- merely counts the others, which are called forgotten (inbox/earlier.lua).
 
---#include start.lua inbox/frame.lua inbox/earlier.lua
---#settings RETENTION
---#fields ttl? eventKind? eventRule?
+--#include start.lua inbox/frame.lua inbox/earlier.lua inbox/flow.lua
+--#settings RETENTION MIXES_KINDS
+--#fields tail ttl? eventKind? eventRule?
 
 -- The maximum number of classes that have pending events in one group. The group holds a few events of each class.
 local MAX_CLASSES = 100
@@ -65,22 +65,26 @@ local function outlives(group, item, time)
   return false
 end
 
--- Reports whether a frame's message has a button, which is an element of `actions` that has an ID. This must agree with
--- offerOf in inbox/action.go.
-local function hasButtons(frame)
-  local ok, fields = pcall(cjson.decode, frame)
-  -- cjson rejects some strings that browsers accept. Assume that such a message has buttons.
-  if not ok then
+-- Reports whether a group, or the last item with its key, has an event of another kind than the new event `n`. Release
+-- 0.14.0 and earlier ones have stored groups with several kinds, which therefore take no more events.
+local function hasOtherKind(group, n)
+  if MIXES_KINDS then
+    return false
+  end
+
+  local forgotten, kind = group.forgottenKinds, nil
+  if forgotten ~= '.' and forgotten ~= '?' and forgotten ~= n.eventKind then
     return true
   end
 
-  local actions = type(fields.message) == 'table' and fields.message.actions
-  for _, action in ipairs(type(actions) == 'table' and actions or {}) do
-    if type(action) == 'table' and type(action.id) == 'string' and action.id ~= '' then
+  for _, event in ipairs(group.events) do
+    kind = string.match(event, ' (%S+)')
+    if kind and kind ~= n.eventKind then
       return true
     end
   end
-  return false
+
+  return not kind and group.lastFrame and flowOf(group.lastFrame) ~= flowOf(',' .. n.tail)
 end
 
 -- Reports whether the new event `n` would give the group more than MAX_CLASSES classes with pending events.
@@ -101,25 +105,14 @@ local function exceedsClasses(group, n)
   return count >= MAX_CLASSES
 end
 
--- Reports whether the new event `n` must start a new group. `text` is the last part of the event's frame, as
--- notify.AppendTail writes it.
-local function needsNewGroup(group, n, text)
+-- Reports whether the new event `n` must start a new group, although the existing one has its kind.
+local function needsNewGroup(group, n)
   if exceedsClasses(group, n) then
     return true
   end
 
-  local frame = heldFrame(group, #group.events)
-  local mayHaveButtons = frame and string.find(frame, '"actions"', 1, true)
-  if not frame or not (n.ttl or mayHaveButtons) then
-    return false
-  end
-
-  local item = fieldsOf(frame)
-  local kind = fieldsOf('{' .. text).kind
-  if mayHaveButtons and item.kind ~= kind and not item.action and hasButtons(frame) then
-    return true
-  end
+  local frame = n.ttl and heldFrame(group, #group.events)
 
   -- The tolerance keeps events with one deadline together, although a ttl is rounded and a request takes time.
-  return n.ttl and outlives(group, item, now + n.ttl + math.max(2000, math.min(n.ttl / 10, 60000)))
+  return frame and outlives(group, fieldsOf(frame), now + n.ttl + math.max(2000, math.min(n.ttl / 10, 60000)))
 end

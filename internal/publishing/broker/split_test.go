@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -45,10 +44,8 @@ func TestEventThatWouldHarmAnEarlierOneStartsANewGroup(t *testing.T) {
 	t.Parallel()
 
 	type events = []notify.Draft
-	mention := eventOfKind("mention", 0, "1")
 	comment := eventOfKind("comment", 0, "1")
 	brief := eventOfKind("comment", time.Hour, "1")
-	approval := eventOfKind("approval", 0, withButtons)
 	thread := slices.Repeat(events{comment}, 8)
 
 	lasting := func(seconds ...time.Duration) (list events) {
@@ -64,12 +61,9 @@ func TestEventThatWouldHarmAnEarlierOneStartsANewGroup(t *testing.T) {
 		events events
 		want   []int
 	}{
-		"shorter life":       {events{mention, brief, comment, mention}, []int{1, 3}},
-		"shorter ttl":        {events{eventOfKind("mention", 2*time.Hour, "1"), brief}, []int{1, 1}},
-		"no kind":            {events{eventOfKind("", 0, "1"), brief}, []int{1, 1}},
-		"earlier event":      {events{mention, comment, brief}, []int{2, 1}},
-		"forgotten event":    {slices.Concat(events{comment, mention}, thread, events{brief}), []int{10, 1}},
-		"same kind":          {slices.Concat(thread, thread, events{brief}), []int{16, 1}},
+		"shorter life":       {events{comment, brief, comment, comment}, []int{1, 3}},
+		"shorter ttl":        {events{eventOfKind("comment", 2*time.Hour, "1"), brief}, []int{1, 1}},
+		"forgotten events":   {slices.Concat(thread, thread, events{brief}), []int{16, 1}},
 		"twice":              {events{comment, brief, comment, brief}, []int{1, 2, 1}},
 		"within a tenth":     {lasting(315, 300), []int{2}},
 		"beyond a tenth":     {lasting(345, 300), []int{1, 1}},
@@ -78,12 +72,11 @@ func TestEventThatWouldHarmAnEarlierOneStartsANewGroup(t *testing.T) {
 		"small steps add up": {lasting(3680, 3640, 3600), []int{2, 1}},
 		"long, one ttl":      {slices.Concat(briefThread, briefThread, briefThread), []int{24}},
 		"forgotten end":      {slices.Concat(lasting(3600, 3645), briefThread, lasting(3560)), []int{10, 1}},
-		"same ttl":           {events{eventOfKind("mention", time.Hour, "1"), brief}, []int{2}},
-		"other ends sooner":  {events{eventOfKind("mention", time.Hour/2, "1"), brief, brief}, []int{3}},
-		"ttl over retention": {events{mention, eventOfKind("comment", 1000*time.Hour, "1")}, []int{2}},
-		"buttons":            {events{approval, comment, approval, comment}, []int{1, 2, 1}},
-		"own buttons":        {events{approval, approval}, []int{2}},
-		"no buttons":         {events{eventOfKind("a", 0, `{"actions":[1,{}],"x":`+withButtons+`}`), comment}, []int{2}},
+		"same ttl":           {events{eventOfKind("comment", time.Hour, "1"), brief}, []int{2}},
+		"other ends sooner":  {events{eventOfKind("comment", time.Hour/2, "1"), brief, brief}, []int{3}},
+		"ttl over retention": {events{comment, eventOfKind("comment", 1000*time.Hour, "1")}, []int{2}},
+		"buttons":            {events{eventOfKind("comment", 0, withButtons), comment}, []int{2}},
+		"another kind":       {events{comment, eventOfKind("typing", time.Hour, "1"), comment}, []int{1, 2}},
 	}
 
 	onAllServers(t, func(t *testing.T, rdb redis.UniversalClient) {
@@ -115,7 +108,7 @@ func TestPendingMessageFindsItsGroupAfterASplit(t *testing.T) {
 	mention := eventOfKind("mention", 0, "1")
 	other := groupEvent("u", "other", "bo")
 	receipts := publish(t, b, other, mention)
-	receipts = append(receipts, publish(t, b, other, mention, eventOfKind("comment", time.Hour, "1"))...)
+	receipts = append(receipts, publish(t, b, other, mention, eventOfKind("mention", time.Hour, "1"))...)
 
 	check := func(when string) {
 		got, err := windows.Newest(t.Context(), "u", mention.Replaces(), receipts[1].ID)
@@ -142,7 +135,7 @@ func TestButtonsFromAnEditStayAndCanBeAnswered(t *testing.T) {
 	}
 
 	publish(t, b, comment)
-	wantGroupCounts(t, b, "u", 2, 1)
+	wantGroupCounts(t, b, "u", 1, 2)
 
 	if _, err := b.boxes.Act(t.Context(), "u", "device", id, "yes"); err != nil {
 		t.Error(err)
@@ -155,7 +148,6 @@ func TestEventThatWouldAddA101stPairStartsANewGroup(t *testing.T) {
 
 	pair := func(user string, i int) notify.Draft {
 		d := groupEvent(user, "k", "ana")
-		d.Kind = fmt.Sprint("kind", i%2)
 		d.Fallback = &notify.Fallback{After: time.Duration(1+i) * time.Minute, Unless: notify.FallbackRead, Via: []string{"email"}}
 
 		return d

@@ -11,29 +11,27 @@
 
 local MOST_TIME_BYTES = 1200
 
--- Returns a shorter version of a member 't'. It merges each run into the previous run of the same kind, if the time
--- between the two is at most the median of all such gaps.
+-- Returns a shorter version of a member 't'. It merges each run into the previous one, if the time between the two is
+-- at most the median of all such gaps.
 local function mergeRuns(member)
-  local runs, gaps, lastOfKind = {}, {}, {}
+  local runs, gaps = {}, {}
   for kind, from, width, count in string.gmatch(member, ' ([^,]+),(%d+),(%d+),(%d+)') do
     local run = { kind = kind, from = from + 0, upTo = from + width, count = count + 0 }
-    run.gap = lastOfKind[kind] and run.from - lastOfKind[kind].upTo
+    run.gap = runs[1] and run.from - runs[#runs].upTo
     gaps[#gaps + 1] = run.gap
     runs[#runs + 1] = run
-    lastOfKind[kind] = run
   end
   table.sort(gaps)
 
-  local median, merged, open = gaps[math.ceil(#gaps / 2)], {}, {}
+  local median, merged = gaps[math.ceil(#gaps / 2)], {}
   for _, run in ipairs(runs) do
-    local into = run.gap and run.gap <= median and open[run.kind]
+    local into = run.gap and run.gap <= median and merged[#merged]
     if into then
       into.from = math.min(into.from, run.from)
       into.upTo = math.max(into.upTo, run.upTo)
       into.count = into.count + run.count
     else
       merged[#merged + 1] = run
-      open[run.kind] = run
     end
   end
 
@@ -53,8 +51,5 @@ local function noteTime(members, event, frame)
   if #member > MOST_TIME_BYTES then
     member = mergeRuns(member)
   end
-  -- If merging has not made room, the group has too many kinds, and the time is not recorded.
-  if #member <= MOST_TIME_BYTES then
-    members.t = member .. ' ' .. (string.match(event, ' (%S+)') or '?') .. ',' .. published .. ',0,1'
-  end
+  members.t = member .. ' ' .. (string.match(event, ' (%S+)') or '?') .. ',' .. published .. ',0,1'
 end

@@ -27,7 +27,7 @@ const UNCLOSABLE = 31_000; // ms; WebKit ignores close() in a notification's fir
  * @returns {Shown[]} empty if it is the app's own
  */
 function describe(notification) {
-  const {navigate, id, group, workspace, digest} = notification.data ?? {};
+  const {navigate, id, kind, group, workspace, digest} = notification.data ?? {};
   // Safari shows a message without the worker, which copies `navigate` into the data.
   if (!navigate && !(/** @type {any} */ (notification).navigate)) return [];
 
@@ -37,7 +37,10 @@ function describe(notification) {
     if (!group) return [{...shown, last: id, covers: (item) => item.id === id}];
 
     // With a lower count, the push shows or counts an event that has been recalled.
-    return [{...shown, covers: (item) => item.group?.key === group.key && item.workspace === workspace && item.group.count >= group.count}];
+    return [{
+      ...shown,
+      covers: (item) => item.group?.key === group.key && item.workspace === workspace && item.kind === kind && item.group.count >= group.count,
+    }];
   }
 
   if (!digest) return [];

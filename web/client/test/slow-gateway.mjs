@@ -32,8 +32,10 @@ export class SlowGateway extends Emitter {
 
   publish(fields) {
     const n = {id: this.#nextId++, ts: 0, ...fields};
+    if (n.group) n.collapseKey = JSON.stringify([n.group.key, n.about, n.kind]);
+
     const replaced = [...this.stored.values()].find((old) => !old.read && !old.archived
-      && (n.group ? old.group && old.about === n.about && old.workspace === n.workspace : n.collapseKey && old.collapseKey === n.collapseKey && old.workspace === n.workspace));
+      && n.collapseKey && old.collapseKey === n.collapseKey && old.workspace === n.workspace);
 
     this.stored.delete(replaced?.id);
     this.stored.set(n.id, {...n, read: false, archived: false});
