@@ -10,7 +10,7 @@
 --     remembers which copies were recalled (plans.lua), for the same reason.
 
 --#include regroup.lua traces.lua
---#settings GROUP COLLAPSE WIDTH
+--#settings GROUP COLLAPSE WIDTH KIND_MARK
 
 -- Returns the group that has the given collapse key and spans `id`, or nil. A group spans the IDs from its first
 -- event's ID to its inbox item's ID, inclusive.
@@ -34,6 +34,17 @@ local function groupAt(box, id, collapseKey)
     if group then
       return group
     end
+  end
+end
+
+-- Returns the group that counts a broadcast's copy, or nil. Groups of several kinds can span its ID, each with its own
+-- collapse key (groupOfKind in broker/group.lua). `kind` is the hash of the copy's kind, or nil if an older release has
+-- accepted the broadcast.
+local function groupOfCopy(box, id, collapseKey, kind)
+  local group = kind and groupAt(box, id, collapseKey .. KIND_MARK .. kind) or groupAt(box, id, collapseKey)
+  local kinds = group and kind and '/' .. headerOf(group.members.h or '') .. '/'
+  if not kinds or string.find(kinds, '[*?]') or string.find(kinds, '/' .. kind .. '/', 1, true) then
+    return group
   end
 end
 
@@ -120,7 +131,8 @@ end
 local function findForgotten(box, op)
   local id, collapseKey = op.id, string.match(op.message, '"collapseKey":"([^"]*)"')
   local item = op.upTo > 0 and itemOf(box, digits(op.upTo))
-  local group = item and groupOf(box, item) or collapseKey and groupAt(box, id, collapseKey)
+  local group = item and groupOf(box, item)
+    or collapseKey and groupOfCopy(box, id, collapseKey, string.match(op.message, '"kindHash":"(%w+)"'))
   if not group then
     return nil
   end

@@ -12,8 +12,8 @@ import (
 )
 
 // Limit: A group no longer stores the message of an event that it has forgotten. If all other events are recalled, the
-// item stays without a message. A recall by ref reaches such an event only if it was among the group's first 1,000, or
-// is a broadcast's copy.
+// item stays without a message. A recall reaches such an event only if it was among the group's first 1,000, or is a
+// broadcast's copy.
 
 // sortGroup continues the sorts of Keys.Changes. Release 0.2.0 reads that zset only by sort, so it ignores
 // these members (internal/publishing/broker/group.lua), and it erases them with the rest.

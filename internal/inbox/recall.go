@@ -48,11 +48,32 @@ type Rewound struct {
 	Newest      notify.ID // of the events that are left
 }
 
-// RecallEvent removes one of the events that a group holds, given the id of its publish, and tells the
-// user's devices. The item keeps its id, and is removed if it counts no other event. For a notification
-// without a group it is Recall. rewound is usually nil.
+// RecallEvent removes one event of a group, given the id of its publish, and tells the user's devices. The group must
+// hold the event, or have its trace. The item keeps its id, and is removed if it counts no other event. For a
+// notification without a group it is Recall. rewound is usually nil.
 func (b *Boxes) RecallEvent(ctx context.Context, userID string, id notify.ID) (found bool, rewound *Rewound, err error) {
-	return b.recall(ctx, &operation{b: b, userID: userID, id: id, onlyEvent: true})
+	return b.recallTraced(ctx, operation{b: b, userID: userID, id: id, onlyEvent: true})
+}
+
+// RecallGroup is like Recall, but also accepts the ID of an event of which the group has only a trace.
+func (b *Boxes) RecallGroup(ctx context.Context, userID string, id notify.ID) (found bool, err error) {
+	found, _, err = b.recallTraced(ctx, operation{b: b, userID: userID, id: id, wholeGroup: true})
+	return found, err
+}
+
+// recallTraced makes a recall. If that finds nothing, it looks for a trace with the ID, and tries again in its group.
+func (b *Boxes) recallTraced(ctx context.Context, op operation) (found bool, rewound *Rewound, err error) {
+	found, rewound, err = b.recall(ctx, new(op))
+	if found || err != nil {
+		return found, rewound, err
+	}
+
+	op.upTo, err = b.originOfTrace(ctx, op.userID, op.id)
+	if op.upTo == 0 {
+		return false, nil, err
+	}
+
+	return b.recall(ctx, &op)
 }
 
 // CopyRecall is the recall of a user's copy of a broadcast. A recall that release 0.13.0 has begun may have neither
@@ -77,12 +98,13 @@ func (b *Boxes) RecallCopy(ctx context.Context, userID string, c CopyRecall) (*R
 	return rewound, err
 }
 
-// EventTrace returns what RecallCopy needs to know of a group's event: the end of a frame with its group and its
-// actor's id.
+// EventTrace returns what RecallCopy needs to know of a group's event: the hash of its kind, and the end of a frame
+// with its group and its actor's id.
 func EventTrace(d *notify.Draft) string {
 	group := notify.Group{Key: d.Group.Key, Actor: notify.Actor{ID: d.Group.Actor.ID}}
+	head := fmt.Appendf(nil, `"kindHash":%q,`, NoteOf(d).Kind)
 
-	return string(notify.AppendTail(nil, &notify.Draft{Group: &group, Workspace: d.Workspace, About: d.About, Message: []byte("0")}))
+	return string(notify.AppendTail(head, &notify.Draft{Group: &group, Workspace: d.Workspace, About: d.About, Message: []byte("0")}))
 }
 
 func (b *Boxes) recall(ctx context.Context, op *operation) (found bool, rewound *Rewound, err error) {

@@ -13,8 +13,8 @@
 --   message     For a copy of a broadcast, JSON that identifies the copy's group and actor (EventTrace in recall.go).
 --               It begins with the copy's "sentAt".
 --               If `onlyEvent` is set, a copy without this JSON is recalled as if `wholeGroup` were set too.
---   upTo        With `onlyEvent`: the ID of the first event of the event's group, or 0. It lets the recall reach an
---               event of which the group has only a trace (traces.lua).
+--   upTo        The ID of the first event of the event's group, or 0. It lets the recall reach an event of which the
+--               group has only a trace (traces.lua).
 --
 -- A row's reply is one of the following. If an item is removed and the unread count is lower than the badge on the
 -- user's phones, withBadge (badge.lua) inserts a marker at the start of the reply.

@@ -93,6 +93,8 @@ func TestRecallingOneEventOfAGroup(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
 		b := newNode(rdb, broker.Options{Budget: patience, LogLength: 5})
+		b.broker.MixKinds()
+
 		for name, test := range map[string]func(*testing.T, *node){
 			"at random": randomRecalls, "held events": heldEvents, "forgotten actors": forgottenActors, "a read item": eventOfAReadItem, "replaced events": replacedEvents,
 			"fallback": fallbackOfRecalledEvents, "memory": eventsAreBounded,
@@ -140,7 +142,6 @@ func randomRecalls(t *testing.T, b *node) {
 
 func heldEvents(t *testing.T, b *node) {
 	events := sendEvents(t, b, "five", 9)
-	recallEvent(t, b, "five", events[1].id, false)
 	for n := 8; n > 3; n-- {
 		recallEvent(t, b, "five", events[n].id, true)
 		wantItems(t, b, "five", events[:n])
@@ -170,6 +171,14 @@ func heldEvents(t *testing.T, b *node) {
 		if found, err := b.Recall(t.Context(), "five", events[count-1].id); !found || err != nil {
 			t.Fatal(found, err)
 		}
+	}
+
+	events = sendEvents(t, b, "five", 10) // the group only counts the second to the fourth
+	recallEvent(t, b, "five", events[2].id, true)
+	recallEvent(t, b, "five", events[2].id, false)
+	wantItems(t, b, "five", slices.Delete(slices.Clone(events), 2, 3))
+	if found, err := b.RecallGroup(t.Context(), "five", events[1].id); !found || err != nil {
+		t.Fatal(found, err)
 	}
 
 	events = sendEvents(t, b, "five", 3)

@@ -174,7 +174,7 @@ local function dropEvent(box, group, at)
     local otherActor = actorOf(other)
     local stored, before, after = readTally(other.frame)
     tally.count = tally.count - 1
-    tally.actorCount = math.min(tally.actorCount - (counted and 0 or 1), tally.count)
+    tally.actorCount = math.max(0, math.min(tally.actorCount - (counted and 0 or 1), tally.count))
 
     local known = earlier.actors
     if tally.count > earlier.count + 1 or not events[at] then -- only the tallies have the actors of forgotten events
@@ -205,6 +205,12 @@ local function dropEvent(box, group, at)
   if not events[at] and own.count > earlier.count + 1 then
     group.blank = not events[1] and { id = 0, sign = '-', frame = event.frame } or nil
     recount(events[#events] or group.blank, total)
+  elseif not events[at] and events[1] and headerOf(group.members.h or '') ~= '?' then
+    -- After recalls of forgotten events, only the item's number of actors is exact.
+    local last = events[#events]
+    local tally, before, after = readTally(last.frame)
+    tally.actorCount = math.min(tally.count, total.actorCount - (counted and 0 or 1))
+    last.frame = writeTally(last.frame, tally, before, after)
   end
 
   if group.members.u then

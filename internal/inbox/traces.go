@@ -1,12 +1,15 @@
 package inbox
 
 import (
+	"context"
 	"crypto/sha1" //nolint:gosec // Redis's Lua has no other hash, and this one protects nothing
 	"encoding/hex"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"herald/internal/notify"
+	"herald/internal/redis/redisx"
 )
 
 // tracePattern matches the trace that an event leaves when its group stops storing it. traces.lua documents the format.
@@ -37,4 +40,26 @@ func (g *Group) tracedMatches(sel *notify.Selection) (matches []Match, complete 
 	}
 
 	return matches, traces >= g.Forgotten
+}
+
+// originOfTrace returns the first event of the group that has a trace of the given event, or 0. It scans the user's
+// changes in pages, because an index of the traces would nearly double their memory.
+func (b *Boxes) originOfTrace(ctx context.Context, userID string, id notify.ID) (notify.ID, error) {
+	for cursor := uint64(0); ; {
+		pageCtx, cancel := b.budget(ctx)
+		found, next, err := redisx.ZScan(pageCtx, b.rdb, b.keys.Changes(userID), cursor, "1f"+idText(id)+" *", 1000)
+		cancel()
+
+		switch {
+		case err != nil:
+			return 0, redisx.Unavailable("find a group's event", err)
+		case len(found) > 0:
+			score, _ := strconv.ParseFloat(found[1], 64) // Redis has formatted it
+			return CollapsedID(score), nil
+		case next == 0:
+			return 0, nil
+		}
+
+		cursor = next
+	}
 }

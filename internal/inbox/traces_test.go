@@ -29,7 +29,7 @@ func like(user, actor, ref string) notify.Draft {
 }
 
 // sendLikes publishes n likes, whose actors and refs are numbered from 1.
-func sendLikes(t *testing.T, b *node, user string, n int) {
+func sendLikes(t *testing.T, b *node, user string, n int) (receipts []broker.Receipt) {
 	t.Helper()
 
 	var likes []notify.Draft
@@ -38,8 +38,10 @@ func sendLikes(t *testing.T, b *node, user string, n int) {
 	}
 
 	for batch := range slices.Chunk(likes, 100) {
-		publish(t, b, batch...)
+		receipts = append(receipts, publish(t, b, batch...)...)
 	}
+
+	return receipts
 }
 
 func findRef(t *testing.T, b *node, user, ref string, kinds ...string) inbox.FindResult {
@@ -80,11 +82,23 @@ func wantRecall(t *testing.T, b *node, user, ref string, want int, wantWarning b
 	}
 }
 
-// The model is the list of the events that were published and not recalled.
-func TestModelOfRecallsByRef(t *testing.T) {
+// wantRecallByID recalls an event, and checks whether it was found.
+func wantRecallByID(t *testing.T, b *node, user string, id notify.ID, want bool) {
+	t.Helper()
+
+	found, err := b.broker.RecallEvent(t.Context(), user, id)
+	if err != nil || found != want {
+		t.Fatalf("%s: the recall of %d returned %t, %v; want %t", user, id, found, err, want)
+	}
+}
+
+// The model is the list of the events that were published and not recalled. A third of the users have events without a
+// resource, which only their IDs can recall.
+func TestModelOfRecallsByRefAndID(t *testing.T) {
 	t.Parallel()
 
 	b := newNode(redistest.Start(t).Client(), broker.Options{Budget: patience})
+	b.broker.MixKinds()
 
 	for seed := range 40 {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))
@@ -96,6 +110,7 @@ func TestModelOfRecallsByRef(t *testing.T) {
 		}
 
 		var events []notify.Draft
+		var receipts []broker.Receipt
 
 		for step := 0; step < 40 || len(events) > 0; step++ {
 			if step < 40 && (len(events) == 0 || rng.IntN(3) == 0) {
@@ -106,16 +121,30 @@ func TestModelOfRecallsByRef(t *testing.T) {
 						d.Kind, d.Fallback = fmt.Sprint("kind ", rng.IntN(3)), planned1s("", "").Fallback
 					}
 
+					if seed%3 == 0 {
+						d.About, d.Ref = "", ""
+					}
+
 					batch = append(batch, d)
 				}
 
-				publish(t, b, batch...)
+				receipts = append(receipts, publish(t, b, batch...)...)
 				events = append(events, batch...)
 			} else {
 				at := max(0, len(events)-1-rng.IntN([]int{3, len(events)}[rng.IntN(2)]))
-				wantRecall(t, b, user, events[at].Ref, 1, false)
-				wantRecall(t, b, user, events[at].Ref, 0, false)
+				if seed%3 == 0 || rng.IntN(3) == 0 {
+					wantRecallByID(t, b, user, receipts[at].ID, true)
+				} else {
+					wantRecall(t, b, user, events[at].Ref, 1, false)
+				}
+
+				wantRecallByID(t, b, user, receipts[at].ID, false)
+				if events[at].Ref != "" {
+					wantRecall(t, b, user, events[at].Ref, 0, false)
+				}
+
 				events = slices.Delete(events, at, at+1)
+				receipts = slices.Delete(receipts, at, at+1)
 			}
 
 			checkGroupOf(t, b, user, events, actors[2:])
@@ -155,18 +184,23 @@ func checkGroupOf(t *testing.T, b *node, user string, events []notify.Draft, can
 	}
 }
 
-func TestRecallByRefReachesTheFirst1000Events(t *testing.T) {
+func TestRecallReachesTheFirst1000Events(t *testing.T) {
 	t.Parallel()
 
 	b := newNode(redistest.Start(t).Client(), broker.Options{Budget: patience})
-	sendLikes(t, b, "u", 1010)
+	likes := sendLikes(t, b, "u", 1010)
 
 	wantRecall(t, b, "u", "1001", 0, true)
 	wantRecall(t, b, "u", "1000", 1, false)
 	wantRecall(t, b, "u", "2", 1, false)
 
-	if items := shownItems(t, b, "u", inbox.Filter{}); items[0].Group.Count != 1008 {
-		t.Errorf("got %+v, want 1,008 events", items)
+	wantRecallByID(t, b, "u", likes[1000].ID, false)
+	for _, i := range []int{2, 250, 500, 750, 998} {
+		wantRecallByID(t, b, "u", likes[i].ID, true)
+	}
+
+	if items := shownItems(t, b, "u", inbox.Filter{}); items[0].Group.Count != 1003 {
+		t.Errorf("got %+v, want 1,003 events", items)
 	}
 }
 
@@ -176,13 +210,7 @@ func TestTraceTakesTheMemoryThatTheManualSays(t *testing.T) {
 	rdb := redistest.StartAlone(t).Client()
 	b := newNode(rdb, broker.Options{Budget: patience})
 
-	sizeOf := func(user, about string) int64 {
-		for i := range 1000 {
-			d := like(user, fmt.Sprintf("user%04d", i), fmt.Sprint(i))
-			d.About = about
-			publish(t, b, d)
-		}
-
+	usage := func(user string) int64 {
 		size, err := rdb.MemoryUsage(t.Context(), b.keys.Changes(user), 0).Result()
 		if err != nil {
 			t.Fatal(err)
@@ -191,11 +219,30 @@ func TestTraceTakesTheMemoryThatTheManualSays(t *testing.T) {
 		return size
 	}
 
-	without, with := sizeOf("ana", ""), sizeOf("bo", "post:9")
-	t.Logf("a group of 1,000 likes takes %d bytes, or %d without a resource", with, without)
+	for _, about := range []string{"post:9", ""} {
+		user := "reader of " + about
+		for i := range 1000 {
+			d := like(user, fmt.Sprintf("user%04d", i), fmt.Sprint(i))
+			if about == "" {
+				d.About, d.Ref = "", ""
+			}
 
-	if each := (with - without) / 1000; each > footprint.CountedEvent*3/2 {
-		t.Errorf("a trace takes %d bytes, want about %d", each, footprint.CountedEvent)
+			publish(t, b, d)
+		}
+
+		total := usage(user)
+		for _, member := range rdb.ZRange(t.Context(), b.keys.Changes(user), 0, -1).Val() {
+			if strings.HasPrefix(member, "1f") {
+				rdb.ZRem(t.Context(), b.keys.Changes(user), member)
+			}
+		}
+
+		each := (total - usage(user)) / 1000
+		t.Logf("a group of 1,000 likes about %q takes %d bytes, and a trace %d", about, total, each)
+
+		if each > footprint.CountedEvent*3/2 {
+			t.Errorf("a trace takes %d bytes, want about %d", each, footprint.CountedEvent)
+		}
 	}
 }
 
@@ -203,6 +250,8 @@ func TestRecallByRefAndKindFollowsTheKindsOfCountedEvents(t *testing.T) {
 	t.Parallel()
 	onBoth(t, func(t *testing.T, rdb redis.UniversalClient) {
 		b := newNode(rdb, broker.Options{Budget: patience})
+		b.broker.MixKinds()
+
 		mention := like("u", "ana", "m")
 		mention.Kind = "mention.direct"
 

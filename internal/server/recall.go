@@ -19,7 +19,7 @@ func (s *Server) recallNotification(c *fiber.Ctx) error {
 	}
 	recall := s.Broker.RecallEvent
 	if wholeGroup {
-		recall = s.Broker.Boxes().Recall
+		recall = s.Broker.Boxes().RecallGroup
 	}
 	found, err := recall(s.ctx, userID, id)
 	if err != nil {
