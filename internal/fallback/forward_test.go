@@ -200,7 +200,9 @@ var groupScenes = map[string]func(o *office){
 		}
 		stored := func() (n int) {
 			for _, member := range o.rdb.ZRange(o.Context(), redisx.UserKey("alice", "changes"), 0, -1).Val() {
-				n += strings.Count(member[:1], "1")
+				if member[0] == '1' && member[1] != 'f' { // traces have their own limit
+					n++
+				}
 			}
 			return n
 		}
@@ -233,6 +235,9 @@ func TestAnUrgentEventEndsTheWaitOfItsGroupsMessage(t *testing.T) {
 		for user, fallback := range users {
 			if user != "queued" {
 				o.prefer(user, fmt.Sprintf(`{"quietHours":{"from":%q,"to":%q,"timezone":"UTC"}}`, now.Add(-time.Hour).Format("15:04"), now.Add(time.Hour).Format("15:04")))
+			}
+			if user == "quiet" { // another kind has the group's plain collapse key
+				o.publish(user, "zero", group+`"kind":"other"`)
 			}
 			o.publish(user, "one", group+fallback)
 		}

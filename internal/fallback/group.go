@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,6 +68,14 @@ func groupMessage(v *sendpolicy.Verdict, e delayed.Entry) inbox.GroupMessage {
 	return inbox.GroupMessage{
 		UserID: e.UserID, Channel: v.Channel.Name, Origin: v.Group.Plans.Origin, Planner: v.Planner, Holder: fmt.Sprint(holder, "@", e.Added),
 	}
+}
+
+// withoutSentByTwin drops the verdicts whose message a second entry has sent (handleUrge). That entry has its own
+// retries for the receivers that it has not reached.
+func withoutSentByTwin(verdicts []*sendpolicy.Verdict, e delayed.Entry) []*sendpolicy.Verdict {
+	return slices.DeleteFunc(verdicts, func(v *sendpolicy.Verdict) bool {
+		return hasPlans(v) && v.Group.Plans.SentByTwin(groupMessage(v, e))
+	})
 }
 
 // lockGroups keeps the other entries and windows of some items' groups from sending at the same time. It takes all

@@ -239,6 +239,8 @@ func (f *Fallback) decideOn(ctx context.Context, t *task, g *inbox.Group, channe
 		return nil, err
 	}
 
+	verdicts = withoutSentByTwin(verdicts, t.claimed)
+
 	return verdicts, f.failOutlived(ctx, verdicts, []string{t.Receiver}, digests.State{})
 }
 

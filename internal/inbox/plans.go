@@ -19,6 +19,7 @@ type Plans struct {
 	overtaken []notify.ID                    // planners whose fallback was not yet due when the next came
 	urgent    map[notify.Urgency][]notify.ID // the last events with each urgency but low
 	sent      map[string]lastMessage         // by channel
+	senders   map[string]string              // by channel, the GroupMessage.Holder of the last message that had to wait
 }
 
 // Waiting is a message that waits for its turn, or for the end of quiet hours.
@@ -32,6 +33,7 @@ type lastMessage struct{ planner, item notify.ID }
 // parsePlans reads the members of the sorts GROUP and PLANS.
 func parsePlans(members []string) Plans {
 	p := Plans{Waiting: map[string]Waiting{}, urgent: map[notify.Urgency][]notify.ID{}, sent: map[string]lastMessage{}}
+	p.senders = map[string]string{}
 	last := append(idsAfter("f", members), 0)[0]
 	p.Origin, p.overtaken = GroupOrigin(members), idsAfter("1o", members)
 	if last != 0 { // a recall by release 0.4.0 leaves later planners behind
@@ -48,6 +50,8 @@ func parsePlans(members []string) Plans {
 			p.Waiting[words[1]] = Waiting{idIn(words[2]), words[3]}
 		case strings.HasPrefix(member, "1s") && len(words) == 4:
 			p.sent[words[1]] = lastMessage{idIn(words[2]), idIn(words[3])}
+		case strings.HasPrefix(member, "1b") && len(words) == 3:
+			p.senders[words[1]] = words[2]
 		}
 	}
 	return p
@@ -72,6 +76,14 @@ func (p Plans) Superseded(planner notify.ID) bool {
 func (p Plans) Sent(planner notify.ID, channel string) bool {
 	last, ok := p.sent[channel]
 	return ok && last.planner == planner
+}
+
+// SentByTwin reports whether another queue entry of the same planner has sent the message. An urgent event adds such a
+// second entry for a message that waits.
+func (p Plans) SentByTwin(m GroupMessage) bool {
+	sender := p.senders[m.Channel]
+
+	return sender != m.Holder && strings.HasPrefix(sender, idText(m.Planner)+"@")
 }
 
 // Urgency returns the higher of own and the urgencies of the events from since on that no message on the channel has
@@ -116,7 +128,7 @@ type GroupMessage struct {
 	UserID, Channel string
 	Origin          notify.ID
 	Planner         notify.ID // 0 for a digest
-	Holder          string    // one word that tells its entry from all others, and survives a crash
+	Holder          string    // "<planner or window>@<time>", which tells its entry from all others, and survives a crash
 }
 
 // Lock is the result of LockGroup.

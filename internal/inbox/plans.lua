@@ -7,6 +7,7 @@
 --   '1w<origin> <channel> <planner> <code>'     that event's message waits for its turn, or in quiet hours
 --   '1l<origin> <channel> <holder> <Unix ms>'   a message is being sent, until then at the latest
 --   '1s<origin> <channel> <planner> <item>'     the last message was about that item. A digest's planner is 0
+--   '1b<origin> <channel> <holder>'             the entry that has sent the last message, if that had to wait
 --   '1f<id> …'  the trace of an event that the group only counts (traces.lua)
 --   '1r<id>'  the event was a broadcast's copy, and is recalled (forgotten.lua)
 --

@@ -55,6 +55,9 @@ elseif op.step ~= 'skip' then
     set('w', nil)
     if op.upTo > sentUpTo then
       set('s', op.planner .. ' ' .. digits(op.upTo))
+      if members.w then -- an urgent event may have given the message a second entry
+        set('b', op.value)
+      end
     end
   end
 end
