@@ -2,7 +2,9 @@ package fallback
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"time"
 
@@ -79,6 +81,25 @@ func (m *message) setAsideUnlisted(attempts []delivery.Outcome) {
 	for part := range slices.Chunk(rows, max(minCarried, len(shown))) {
 		m.unlisted = append(m.unlisted, slices.Concat(part...))
 	}
+}
+
+// splitIfTooLarge handles a custom channel's digest that the app has rejected with 413. It moves all of m.items to
+// m.following, each half in a lane of its own, so that the halves become two digests that may be split again.
+func (m *message) splitIfTooLarge(attempts []delivery.Outcome) {
+	if !m.ch.Custom || len(m.items) < 2 || len(attempts) != 1 || attempts[0].Status != http.StatusRequestEntityTooLarge {
+		return
+	}
+
+	slices.Reverse(m.items)
+	for i, v := range m.items {
+		half := 2 * i / len(m.items)
+
+		// No workspace's ID has a line break. The older half closes first.
+		v.Lane = digests.Lane{Workspace: fmt.Sprintln(m.window, half), Length: time.Duration(1+half) * time.Second}
+	}
+
+	m.following = m.items
+	m.items = nil
 }
 
 // minCarried is the least number of rows that a further email gets. Without this minimum, an email that one large

@@ -23,7 +23,7 @@ type message struct {
 	receivers []string              // that have not got it yet; everyReceiver before the first attempt
 	items     []*sendpolicy.Verdict // those that are needed, newest first
 	unlisted  [][]notify.ID         // see setAsideUnlisted
-	following []*sendpolicy.Verdict // see setAsideUnlisted
+	following []*sendpolicy.Verdict // see setAsideUnlisted and splitIfTooLarge
 
 	empty bool // the user has no receiver, so the channel need not be asked
 
@@ -323,6 +323,7 @@ func (m *message) send(ctx context.Context, receiver string) (r result, err erro
 	}
 
 	m.setAsideUnlisted(o.attempts)
+	m.splitIfTooLarge(o.attempts)
 	m.f.record(ctx, m.items, o)
 
 	if o.Reason == delivery.NoReceiver && receiver != "" && len(decisive) > 0 { // a group's earlier events have no record of it
