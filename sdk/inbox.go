@@ -266,8 +266,8 @@ func (c *Client) RecallNotification(ctx context.Context, userID string, id int64
 // RecallEvent removes one event from a user's grouped notification, and keeps the group's other
 // events.
 //
-// A long group keeps the messages of only some events, such as its first and its last six. For an
-// event that is only counted, the call fails with the code "not_found".
+// It works for a group's first 1,000 events and its last six. For other events, the call can fail
+// with the code "not_found".
 //
 // id is the ID that [Client.Notify] returned for the event.
 //

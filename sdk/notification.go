@@ -142,7 +142,7 @@ func (f *Fallback) UnmarshalJSON(b []byte) error {
 // your post".
 type GroupEvent struct {
 	// The group's name. Herald counts the event in the user's unread notification with the same
-	// key, workspace and resource.
+	// key, kind, workspace and resource.
 	Key string `json:"key"`
 
 	// The person who caused the event.

@@ -10,7 +10,7 @@ import (
 )
 
 // DigestItem is a notification that a digest may list. It may be a group, which combines several events in one
-// notification. A group can have several kinds, because each of its events has its own kind.
+// notification. A group that release 0.14.0 or an earlier one has stored can have several kinds.
 type DigestItem struct {
 	Frame     string
 	Important bool // the notification is urgent, or its kind is locked so that users cannot turn it off

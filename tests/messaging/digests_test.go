@@ -202,11 +202,12 @@ func TestUrgentAndLockedEmailDoesNotWait(t *testing.T) {
 	event("calm", "daily", "")
 	d.mailedNow("ana: billed", "ana: urged")
 
-	d.mailedAt(d.utc(tuesday, "09:00"), "ana: calm plain")
+	d.mailedAt(d.utc(tuesday, "09:00"), "ana: billed calm plain") // the bill has its own group
 }
 
 func TestScheduledGroupIsMailedOnce(t *testing.T) {
 	d := startDigestSite(t)
+	d.MixKinds()
 	d.addReader("ana")
 
 	event := func(group, kind string) { d.send("ana", group, kind, `,"group":{"key":"`+group+`"}`+unlessRead) }
@@ -229,6 +230,7 @@ func TestScheduledGroupIsMailedOnce(t *testing.T) {
 
 func TestScheduledEventNeitherPostponesNorJoinsAnEarlierOne(t *testing.T) {
 	d := startDigestSite(t)
+	d.MixKinds()
 	d.addReader("ana")
 
 	const grouped = `,"group":{"key":"g"},"fallback":{"after":"10m","unless":"read","via":["email"]}`

@@ -47,7 +47,7 @@ func TestEmailComesWhenItWasForecast(t *testing.T) {
 	s.send("member", "a", "comment", hourlyDigest)
 	s.send("member", "b", "comment", highUrgency+hourlyDigest)
 	s.send("event", "a", "comment", inOneGroup+inAnHour)
-	s.send("event", "b", "mention", inOneGroup+highUrgency+inAnHour)
+	s.send("event", "b", "comment", inOneGroup+highUrgency+inAnHour)
 
 	s.setQuietHours("later", start.Add(30*time.Minute), inFiveHours)
 	s.send("later", "a", "comment", inAnHour)

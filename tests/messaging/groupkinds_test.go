@@ -1,14 +1,55 @@
 package messaging_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"herald/internal/testing/gatewaytest"
 )
 
 const inOneGroup = `,"group":{"key":"g"}`
+
+func TestKindsWithOneKeyHaveTheirOwnItemsAndEmails(t *testing.T) {
+	d := startDigestSite(t)
+	d.addReader("ana")
+	const fields = inOneGroup + `,"fallback":{"after":"1h","unless":"read","via":["email"]}`
+
+	d.send("ana", "a", "mention", fields)
+	d.send("ana", "b", "comment", fields)
+	d.send("ana", "c", "mention", fields)
+	d.send("ana", "d", "comment", fields)
+
+	d.lists("/users/ana/inbox?kind=mention", "note_c×2")
+	d.mailedAt(d.now().Add(time.Hour), "ana: a c", "ana: b d")
+}
+
+func TestAuthorOfACountedEventLeavesTheInboxAndTheEmail(t *testing.T) {
+	d := startDigestSite(t)
+	d.addReader("ana")
+
+	var third gatewaytest.Receipt
+	for i, author := range strings.Fields("Bo Bo Mallory Bo Cy Bo Cy Bo Cy Bo") {
+		fields := `"userId":"ana","group":{"key":"g","actor":{"id":%q,"name":%[1]q}},"fallback":{"after":"1h","unless":"read","via":["email"]}`
+
+		response := d.publish("note_a", fmt.Sprintf(fields, author))
+		if i == 2 {
+			gatewaytest.Answer{Body: response}.Decode(t, &third)
+		}
+	}
+
+	d.call("GET", "/users/ana/inbox", "", "Mallory")
+	d.call("DELETE", fmt.Sprint("/users/ana/notifications/", third.ID), "", `{"recalled":1}`)
+	d.call("GET", "/users/ana/inbox", "", `"count":9,"actorCount":2,"actors":[{"id":"Bo","name":"Bo"},{"id":"Cy","name":"Cy"}]`)
+
+	d.mailedAt(d.now().Add(time.Hour), "ana: a")
+	if email := d.mail.Messages()[0]; strings.Contains(email, "Mallory") || !strings.Contains(email, "Bo and Cy") {
+		t.Error(email)
+	}
+}
 
 func TestShortLivedEventLeavesTheEmailOfAnotherKind(t *testing.T) {
 	d := startDigestSite(t)
@@ -49,7 +90,7 @@ func TestDigestListsBothGroupsOfOneKey(t *testing.T) {
 	d.mailedNow()
 
 	d.send("ana", "b", "mention", inOneGroup) // replaces the item that has joined
-	d.send("ana", "c", "status", inDigest+`,"ttl":"3h"`)
+	d.send("ana", "c", "mention", inDigest+`,"ttl":"3h"`)
 	d.mailedNow()
 
 	d.lists("/users/ana/inbox", "note_b×2 note_c×1")

@@ -40,6 +40,7 @@ func (s site) recallRef(ref int, want string) {
 
 func TestRecallInALongGroupIsTrue(t *testing.T) {
 	onEachRedis(t, func(s site) {
+		s.MixKinds()
 		s.discuss(`"userId":"ana"`, 1, 9)
 
 		warning := `{"recalled":0,"warnings":["a group counts events that it no longer holds`
@@ -137,6 +138,7 @@ func TestRecallDoesNotWarnOfTheAuthorsOwnGroup(t *testing.T) {
 
 func TestTimelineFollowsEachEventOfAGroup(t *testing.T) {
 	d := startDigestSite(t)
+	d.MixKinds()
 	d.addReader("ana")
 	d.call("PATCH", anasGeneral, `{"channels":{"comment":{"email":false}}}`)
 

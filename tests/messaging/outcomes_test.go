@@ -49,6 +49,7 @@ func (s *channelSite) awaitOutcome(states map[string]string, channel, outcome st
 
 func TestBounceAndResendReachEveryShownEvent(t *testing.T) {
 	s := startChannelSite(t)
+	s.MixKinds()
 	states := s.sendMixedGroups("email")
 	s.awaitOutcome(states, "email", "sent")
 	s.mailedNow("digest-partial: a b single", "digest: a b single", "group-partial: a b", "group: a b")
@@ -67,6 +68,7 @@ func TestBounceAndResendReachEveryShownEvent(t *testing.T) {
 
 func TestResentGroupIsNoLongerMissed(t *testing.T) {
 	s := startChannelSite(t)
+	s.MixKinds()
 	s.send("ana", "a", "mention", inOneGroup+unlessRead)
 	s.send("ana", "b", "comment", inOneGroup+unlessRead)
 	s.mailedNow()
@@ -85,7 +87,7 @@ func TestResentGroupIsNoLongerMissed(t *testing.T) {
 
 func TestMissingAddressSkipsOnlyTheEventsThatAreDue(t *testing.T) {
 	s := startChannelSite(t)
-	s.send("ana", "a", "mention", inOneGroup+fallbackField("10m", "", "email"))
+	s.send("ana", "a", "comment", inOneGroup+fallbackField("10m", "", "email"))
 	s.send("ana", "b", "comment", inOneGroup+inAnHour)
 	s.mailedBy(s.now().Add(10 * time.Minute))
 
@@ -96,6 +98,7 @@ func TestMissingAddressSkipsOnlyTheEventsThatAreDue(t *testing.T) {
 
 func TestExpoReceiptReachesEveryShownEvent(t *testing.T) {
 	s := startChannelSite(t)
+	s.MixKinds()
 	s.expo.FailInReceipts("MessageTooBig")
 
 	s.awaitOutcome(s.sendMixedGroups("mobile"), "mobile", "failed/rejected")
@@ -103,6 +106,7 @@ func TestExpoReceiptReachesEveryShownEvent(t *testing.T) {
 
 func TestWebhookResultReachesEveryShownEvent(t *testing.T) {
 	s := startChannelSite(t)
+	s.MixKinds()
 	s.setBackendFails(true)
 
 	states := s.sendMixedGroups("webhook")
@@ -115,6 +119,7 @@ func TestWebhookResultReachesEveryShownEvent(t *testing.T) {
 
 func TestSkippedMessageLeavesNoRowOnAnEventThatNeverNamedItsChannel(t *testing.T) {
 	s := startChannelSite(t)
+	s.MixKinds()
 	s.addUsers("off", "read")
 	reasons := map[string]string{"off": "turned_off", "read": "read", "nobrowser": "no_receiver"}
 
@@ -138,7 +143,7 @@ func TestResendKeepsItsUrgency(t *testing.T) {
 
 	s.send("single", "a", "comment", highUrgency+fields)
 	s.broadcast("copy", "a", "comment", highUrgency+fields)
-	s.send("group", "a", "mention", inOneGroup+highUrgency+fields)
+	s.send("group", "a", "comment", inOneGroup+highUrgency+fields)
 	s.send("group", "b", "comment", inOneGroup+fields)
 	s.send("normal", "a", "comment", fields)
 	s.mailedBy(s.now().Add(10*time.Minute), "copy: a", "group: a b", "normal: a", "single: a")

@@ -273,6 +273,7 @@ func TestSupportResendsWhatWasMissed(t *testing.T) {
 
 func TestResendOfWhatWasMissedIncludesEachKindOfAGroup(t *testing.T) {
 	s := startTimelineSite(t, "HERALD_EMAIL_RATE=off")
+	s.MixKinds()
 	admin := *s.Gateway
 	admin.URL = s.AdminURL
 

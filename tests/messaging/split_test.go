@@ -20,10 +20,12 @@ func TestPushReplacesOnlyThoseOfItsOwnGroup(t *testing.T) {
 	push("mention", "")
 	s.call("POST", "/users/ana/inbox/read", `{"about":"issue"}`)
 	push("mention", "") // a new group without a split keeps the tag
-	push("status", `,"ttl":"10m"`)
-	push("status", `,"ttl":"10m"`)
+	push("comment", "")
+	push("comment", "")
+	push("mention", `,"ttl":"10m"`)
+	push("mention", `,"ttl":"10m"`)
 	s.moveTo(s.now().Add(20 * time.Minute))
-	push("comment", "") // the mention is still unread
+	push("mention", "") // the earlier mention is still unread
 
 	tags := map[string][]string{}
 	for _, m := range s.browsers["ana"].Messages() {
@@ -45,7 +47,7 @@ func TestPushReplacesOnlyThoseOfItsOwnGroup(t *testing.T) {
 			firstWithTag = append(firstWithTag, slices.Index(tags[place], tag))
 		}
 
-		if !slices.Equal(firstWithTag, []int{0, 0, 2, 2, 4}) {
+		if !slices.Equal(firstWithTag, []int{0, 0, 2, 2, 4, 4, 6}) {
 			t.Errorf("the %s got the tags %q", place, tags[place])
 		}
 	}
@@ -60,7 +62,7 @@ func TestBroadcastsAndScheduledEventsSplitAGroup(t *testing.T) {
 		s.addUsers(name+"-ttl", name+"-buttons")
 
 		s.send(name+"-ttl", "a", "mention", inOneGroup+inAnHour)
-		s.publish("note_b", fmt.Sprintf(audience, name+"-ttl")+inOneGroup+`,"kind":"status","ttl":"10m"`)
+		s.publish("note_b", fmt.Sprintf(audience, name+"-ttl")+inOneGroup+`,"kind":"mention","ttl":"10m"`)
 		mails = append(mails, name+"-ttl: a")
 
 		s.call("POST", "/notify", `{"userId":"`+name+`-buttons","kind":"approval","message":{"actions":[{"id":"yes","label":"Yes"}]}`+inOneGroup+`}`)

@@ -45,8 +45,8 @@ const (
 	// HeldEvent is the cost of keeping an event after a later event of its group has replaced it in the inbox. It does
 	// not include the event's JSON.
 	HeldEvent = 650
-	// CountedEvent is the cost of each of a group's first 1,000 events after the group has dropped its message, if the
-	// group has a resource. It pays for the record that lets a recall by ref find the event.
+	// CountedEvent is the cost of each of a group's first 1,000 events after the group has dropped its message. It pays
+	// for the record that lets a recall find the event.
 	CountedEvent = 150
 	// groupEmail is the cost of an email about a group's event. It is higher than Email's result, because the group
 	// also stores its fallback rule and a record of what was sent.

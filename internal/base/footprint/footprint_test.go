@@ -22,7 +22,7 @@ func TestTheSizingTableUsesTheFigures(t *testing.T) {
 		fmt.Sprintf("| The record of its email | %d bytes, or %d ", footprint.PackedEmail, footprint.UnpackedEmail),
 		fmt.Sprintf("`workspace` | %d bytes", footprint.Resource),
 		fmt.Sprintf("| %s bytes, or %s with a group |", rounded(footprint.PlainJob), rounded(footprint.GroupedJob)),
-		fmt.Sprintf("if the group has `about` | %d bytes", footprint.CountedEvent),
+		fmt.Sprintf("#which-events-a-group-keeps) | %d bytes", footprint.CountedEvent),
 		fmt.Sprintf("each member's copy | %d bytes, or %d ", footprint.CopyFrame+footprint.PackedCopy, footprint.CopyFrame+footprint.UnpackedCopy),
 	}
 
