@@ -325,6 +325,7 @@ func TestASecondFloodShowsAfterTheFirstIsDiscarded(t *testing.T) {
 func TestForecastKnowsThatAGroupMayCountForAnyOfItsKinds(t *testing.T) {
 	t.Parallel()
 	m := newMailroom(t, "HERALD_FLOOD_LIMIT=1/1h")
+	m.g.MixKinds()
 
 	const event = `{"userId":"ana","message":"Hi","kind":%q,"group":{"key":%q},"fallback":{"after":3600,"via":["email"]}}`
 

@@ -29,6 +29,7 @@ func TestTimelineSaysWhatAFullDigestOnlyCounted(t *testing.T) {
 	server := mailtest.Start(t, mailtest.Plain)
 	g := apptest.Start(t, mailSettings(server.URL, "HERALD_KINDS_FILE="+kinds, "HERALD_WEBHOOK_URL="+backend.URL,
 		"HERALD_WEBHOOK_SECRET=whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=")...)
+	g.MixKinds()
 	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
 
 	publish := func(fields, digest string) (id string) {

@@ -29,7 +29,7 @@ var supportScenes = []scene{
 	originsSample.scene(),
 	repairSample.scene(),
 	deletedTopicSample.scene(),
-	heldEventsSample.scene(),
+	{"mentioned", longGroupScene},
 	{"disbanded", func(p *player) func() { // a pause reaches every user, so it has its own Redis
 		rdb, ownURL := p.startOwnRedis()
 		p.pauseBroadcasts(rdb)
@@ -163,7 +163,34 @@ var deletedTopicSample = sample{"former", "0.8.0", func(p *player, _ map[string]
 	p.webhook("notification.unacked")
 }}
 
-// The group holds its first event and the pending mention, although neither is among its last six.
+// longGroupScene continues a group that holds its first event and a pending one, although neither is among its last six.
+func longGroupScene(p *player) func() {
+	const event = `"kind":"comment","group":{"key":"post:9","actor":{"id":"ana"}}`
+
+	first := p.publish("first", event)
+	p.publish("pending", event, longDigest)
+	p.awaitDigested(1)
+
+	for n := range 7 {
+		p.publish(fmt.Sprint("comment ", n), event)
+	}
+
+	return func() {
+		p.call("recall the first", "DELETE /users/$user/notifications/"+first+"?only=event", "", key)
+		last := p.publish("last", event)
+		p.call("item", "GET /inbox", "", p.token())
+
+		p.contact()
+		p.resend("resend the group", last, "email")
+		p.email("the group's e-mail")
+
+		p.publish("closes the window", shortDigest)
+		p.webhook("notification.unacked")
+	}
+}
+
+// The group holds its first event and the pending mention, although neither is among its last six. Only release 0.14.0
+// and earlier ones store a group with several kinds.
 var heldEventsSample = sample{"mentioned", "0.8.0", func(p *player, kept map[string]string) {
 	const group = `"group":{"key":"post:9","actor":{"id":"ana"}}`
 
