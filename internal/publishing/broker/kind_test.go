@@ -86,8 +86,10 @@ func TestMarksAndRecallsOfOneKindLeaveTheOthersAlone(t *testing.T) {
 
 		for range 50 {
 			var err error
+			i := rng.IntN(max(1, len(items)))
+			step := rng.IntN(6)
 
-			switch i, step := rng.IntN(max(1, len(items))), rng.IntN(6); {
+			switch {
 			case step < 3 || len(items) == 0:
 				var kinds string
 				for range 1 + rng.IntN(3) {
