@@ -2485,7 +2485,7 @@ paths:
         - To remove the whole item, add `only=group`. You can use the ID of the item or of one of
           its events. Herald ignores that parameter for a notification that isn't in a group.
         - A long group keeps the messages of only some of its events. For the others, the response
-          is a 404.
+          is a 404, unless they are among the group's first 1,000.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -2543,7 +2543,7 @@ paths:
         | A resend is already pending on that channel. | Doesn't add a second one. |
         | The notification's fallback is still pending. | Sends the resend, and leaves the fallback in place. |
         | The user gets digests. | Sends the resend by itself. It never joins a digest. |
-        | The notification is the newest event of its kind in a group. | Sends it, even if the group has already had a message. It also represents the earlier events of that kind. |
+        | The notification is the newest event of a group. | Sends it, even if the group has already had a message. It also represents the earlier events. |
         | The notification is an earlier event in a group, or no longer exists. | Responds with 404. |
         | One of the channels isn't configured on any node. | Responds with 400, and queues nothing. |
         | You resend by email to a suppressed address. | Ends the suppression, even if it then skips the email. Unless you have the scope `publish`, you must confirm this with `liftSuppression`. |
@@ -7025,7 +7025,8 @@ webhooks:
         |---|---|
         | 2xx | Records the message as sent. |
         | 410 | Skips the message, because the user has no receiver. The user stays linked. |
-        | 413 or 422 | Doesn't retry, and lists the message on the failures page. |
+        | 413 | Sends each half of a digest as a message of its own. For a single notification, treats it like 422. |
+        | 422 | Doesn't retry, and lists the message on the failures page. |
         | 400 | Treats it like 422. After five 400s without a success, it keeps further messages and pauses the channel, unless all belong to one workspace. |
         | 429 | Retries only this message, after `Retry-After` or 10 seconds. The channel doesn't count as failing. |
         | 3xx, another 4xx, 502, 503 or no connection | Pauses the channel for all users, keeps its messages, and probes at least every five minutes until your app accepts one. |
@@ -10294,7 +10295,7 @@ components:
         Combines similar notifications into one inbox item, such as "Ana and 4 others liked this".
         See [groups](groups.md).
 
-        If the user has an unread item with the same `key`, `workspace` and `about`, this
+        If the user has an unread item with the same `key`, `kind`, `workspace` and `about`, this
         notification replaces that item and increases its count. You can't combine `group` with
         `collapseKey` or `ephemeral`. The length limits of these fields are in bytes.
 
@@ -10338,13 +10339,13 @@ components:
         To save memory, a group keeps the messages of only some of its events:
 
         - Its first event, and its last six.
-        - For each combination of kind and fallback, the oldest and the newest event whose fallback
-          is still pending. If the kind is rare in the group, it also keeps a few in between. An
-          event that would add a 101st combination starts a new group.
+        - For each combination of fallback and urgency, the oldest and the newest event whose
+          fallback is still pending. If the combination is rare in the group, it also keeps a few in
+          between. An event that would add a 101st combination starts a new group.
 
-        A group also stores about 20 bytes for each actor. If it has `about`, it keeps a small
-        record of each of its first 1,000 events, so that you can recall them by `ref`. All of this
-        is deleted with the user's notification history.
+        A group also stores about 20 bytes for each actor. It keeps a small record of each of its
+        first 1,000 events, with the actor's ID, so that you can recall them. All of this is deleted
+        with the user's notification history.
 
         If the group doesn't fit in a push notification's data, Herald leaves out the avatars first,
         and then actors.

@@ -37,6 +37,8 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Leave room in Redis for fetched preferences"},
 	{release: "0.14.0", step: "Resubscribe users instead of patching `email`"},
 	{release: "0.14.0", step: "Set the preference `timezone` after removing a contact's zone"},
+	{release: "0.14.0", step: "Give the events of one group the same kind"},
+	{release: "0.14.0", step: "Respond with 422 where a custom channel's digest must fail"},
 }
 
 // searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.

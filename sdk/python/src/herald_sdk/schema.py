@@ -33,7 +33,7 @@ class Actor(_Actor, total=False):
 class _GroupEvent(TypedDict):
     key: Union[str, int]
     """The group's name. Herald counts the event in the user's unread notification with the same
-    key, workspace and resource.
+    key, kind, workspace and resource.
     """
 
 

@@ -497,8 +497,8 @@ export class Herald {
   /**
    * Removes one event from a user's grouped notification, and keeps the group's other events.
    *
-   * A long group keeps the messages of only some events, such as its first and its last six. For an
-   * event that is only counted, the call fails with the code `not_found`.
+   * It works for a group's first 1,000 events and its last six. For other events, the call can fail
+   * with the code `not_found`.
    *
    * The API key needs the scope `publish`.
    *

@@ -215,7 +215,7 @@ export type FallbackSteps = readonly Fallback[] & Partial<Fallback>;
 export interface GroupEvent {
   /**
    * The group's name. Herald counts the event in the user's unread notification with the same key,
-   * workspace and resource.
+   * kind, workspace and resource.
    */
   key: string | number;
   /** The person who caused the event. */
