@@ -493,7 +493,7 @@ paths:
 
         An invalid notification doesn't make the others fail, so check each entry of `results`. A
         batch with more than 40 recipients may be stored in several steps. If it stops partway, it
-        gets 503 `unconfirmed`, and a retry with the same `Idempotency-Key` sends the rest.
+        gets 503 `unconfirmed`, and a retry sends the rest.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -685,6 +685,7 @@ paths:
 
         - Herald doesn't verify the address, but you get a warning if its domain has no dot.
         - Without `timezone`, emails use [the user's time zone](preferences.md#the-users-time-zone).
+          Quiet hours, paused days and digests keep the zone that the contact had.
         - If the user's address is [suppressed](bounces.md) after a bounce, saving a different
           address ends the suppression. Saving the same address again doesn't.
       security:
@@ -822,7 +823,7 @@ paths:
         '200':
           description: |
             Herald has stored the event, or has ignored it because it sent no email to that address
-            in the last 7 days.
+            in the last 7 days, or 90 days for a complaint.
           content:
             application/json:
               schema:
@@ -876,7 +877,7 @@ paths:
 
         | Status | Meaning |
         |---|---|
-        | 200 | Herald has stored the event. It also responds with 200 when it ignores a duplicate, or an event about an address that it hasn't emailed in the last 7 days. |
+        | 200 | Herald has stored the event. It also responds with 200 when it ignores a duplicate, or an event about an address that it hasn't emailed in the last 7 days, or 90 days for a complaint. |
         | 400 | The body isn't in this provider's format, or has more than 20,000 events. The gateway logs the reason. |
         | 401 | The secret is missing or wrong. Amazon SNS always gets one 401 before it sends the secret. The gateway logs a wrong secret at most once a minute. |
         | 404 | `HERALD_EMAIL_EVENTS_SECRET` isn't set, or the provider's name in the URL is wrong. |
@@ -904,13 +905,14 @@ paths:
         Herald treats an event as being about your other email in three cases. Such an event can
         suppress a dead address, but has no other effect.
 
-        - The event names a sender that Herald hasn't used in the last 7 days.
+        - The event names a sender that Herald hasn't used in the last 7 days, or 90 days for a
+          complaint.
         - The event is about a SendGrid or Resend campaign.
         - The event is from SendGrid, and has the `smtp-id` of a different email.
 
         To recognize its own email at SendGrid, a node that has the secret adds the tag
         `herald_sender` to `unique_args` in the `X-SMTPAPI` header. If you use a relay, it must pass
-        that header on. If all of Herald's email to an address in the last 7 days had the tag,
+        that header on. If all of Herald's email to an address in the last 90 days had the tag,
         Herald ignores a SendGrid spam report that has neither the tag nor Herald's `smtp-id`.
 
         Herald treats every other event as being about its own email.
@@ -928,7 +930,7 @@ paths:
         '200':
           description: |
             Herald has stored the event, or has ignored it because it sent no email to that address
-            in the last 7 days.
+            in the last 7 days, or 90 days for a complaint.
           content:
             application/json:
               schema: {type: object, required: [ok], properties: {ok: {const: true, type: boolean}}}
@@ -1277,6 +1279,9 @@ paths:
         Changes only the preferences that the body includes. Set a field to `null` to remove it. If
         you send `muted`, it replaces the whole list.
 
+        An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+        kinds that it covers. To end one, use `POST /users/{user}/resubscribe`.
+
         Herald applies concurrent updates one after another, so none of them is lost.
       security:
         - apiKey: [publish]
@@ -1348,6 +1353,9 @@ paths:
       description: |
         Changes only the preferences for this workspace that the body includes. Set a field to
         `null` to remove it.
+
+        An [unsubscribe](unsubscribes.md#reference) stays, and `"email": true` is ignored for the
+        kinds that it covers. To end one, use `POST /users/{user}/resubscribe`.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -1371,12 +1379,12 @@ paths:
       description: |
         If Herald fetches preferences from your app (`HERALD_RECIPIENTS_URL`), call this when a user
         changes theirs. For the next notification, every node fetches them again, even if an earlier
-        lookup is still running.
+        lookup is still running. Herald also forgets the copy that it uses while your app doesn't
+        respond.
 
         Without this call, a change takes longer to apply:
 
-        - Herald caches the preferences for `HERALD_RECIPIENTS_TTL`. It caches a 404 from your app
-          for at most 30 seconds.
+        - Herald caches the preferences for `HERALD_RECIPIENTS_TTL`.
         - It keeps using them for up to one more minute while it refreshes them.
         - A message that is waiting for quiet hours to end can take 15 minutes to notice the change.
       security:
@@ -2458,7 +2466,7 @@ paths:
         - To remove the whole item, add `only=group`. You can use the ID of the item or of one of
           its events. Herald ignores that parameter for a notification that isn't in a group.
         - A long group keeps the messages of only some of its events. For the others, the response
-          is a 404.
+          is a 404, unless they are among the group's first 1,000.
       security:
         - apiKey: [publish]
         - jwt: [publish]
@@ -2515,7 +2523,7 @@ paths:
         | A resend is already pending on that channel. | Doesn't add a second one. |
         | The notification's fallback is still pending. | Sends the resend, and leaves the fallback in place. |
         | The user gets digests. | Sends the resend by itself. It never joins a digest. |
-        | The notification is the newest event of its kind in a group. | Sends it, even if the group has already had a message. It also represents the earlier events of that kind. |
+        | The notification is the newest event of a group. | Sends it, even if the group has already had a message. It also represents the earlier events. |
         | The notification is an earlier event in a group, or no longer exists. | Responds with 404. |
         | One of the channels isn't configured on any node. | Responds with 400, and queues nothing. |
         | You resend by email to a suppressed address. | Ends the suppression, even if it then skips the email. Unless you have the scope `publish`, you must confirm this with `liftSuppression`. |
@@ -3374,6 +3382,9 @@ paths:
                     description: |
                       Whether sending is paused for all nodes. This doesn't reflect a single node's
                       `HERALD_SENDING` setting.
+                  detail:
+                    type: string
+                    description: Why sending is paused, and how to resume it. It is present only during a pause.
                   notDue:
                     description: |
                       The number of fallbacks and digests that are waiting for their due time, or
@@ -3384,13 +3395,14 @@ paths:
                     minimum: 0
                   channels:
                     description: |
-                      The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`
-                      and your custom channels.
+                      The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`,
+                      `webhook` and your custom channels. The queue of `webhook` lacks the events
+                      that were already waiting for your endpoint.
                     type: object
                     additionalProperties: {$ref: '#/components/schemas/SendingQueue'}
                   recent:
                     description: |
-                      The sources with the most email and push notification recipients, largest
+                      The sources with the most recipients of fallbacks, largest
                       first. The list has the top ten of the last 24 hours, and the top ten of the
                       last ten minutes.
 
@@ -3412,8 +3424,9 @@ paths:
       tags: [Pausing and discarding]
       summary: Pause sending
       description: |
-        Holds all emails and push notifications, on all nodes, until you resume. You can still send
-        notifications, and inboxes and webhooks keep working.
+        Holds all emails, push notifications and webhook fallbacks (`notification.unacked`), on all
+        nodes, until you resume. You can still send notifications, and inboxes and other webhook
+        events keep working.
 
         The pause takes effect within 2 seconds and survives restarts. It works even if Redis is
         full.
@@ -3440,7 +3453,7 @@ paths:
       tags: [Pausing and discarding]
       summary: Resume sending
       description: |
-        Ends the pause, so that the held emails and push notifications go out.
+        Ends the pause, so that the held messages go out.
 
         It also makes every channel that a failure has paused try again at once, on all nodes, even
         if you haven't paused sending. That includes a pause that your webhook endpoint has asked
@@ -3473,12 +3486,12 @@ paths:
       tags: [Pausing and discarding]
       summary: Discard unsent messages
       description: |
-        Drops the unsent emails and push notifications of a workspace and kind, for example after a
-        bug in your backend has sent thousands of notifications. **You can't undo a discard.**
+        Drops the unsent emails, push notifications and webhook fallbacks of a workspace and kind,
+        for example after a bug in your backend has sent thousands of notifications. **You can't
+        undo a discard.**
 
         Herald skips the matching messages wherever they are waiting, with the reason `discarded`.
-        The notifications stay in users' inboxes, webhooks are still sent, and you can still resend
-        a message.
+        The notifications stay in users' inboxes, and you can still resend a message.
 
         - The discard includes the remaining copies of a broadcast that is still running. It doesn't
           include notifications that are scheduled for later.
@@ -6953,7 +6966,8 @@ webhooks:
         |---|---|
         | 2xx | Records the message as sent. |
         | 410 | Skips the message, because the user has no receiver. The user stays linked. |
-        | 413 or 422 | Doesn't retry, and lists the message on the failures page. |
+        | 413 | Sends each half of a digest as a message of its own. For a single notification, treats it like 422. |
+        | 422 | Doesn't retry, and lists the message on the failures page. |
         | 400 | Treats it like 422. After five 400s without a success, it keeps further messages and pauses the channel, unless all belong to one workspace. |
         | 429 | Retries only this message, after `Retry-After` or 10 seconds. The channel doesn't count as failing. |
         | 3xx, another 4xx, 502, 503 or no connection | Pauses the channel for all users, keeps its messages, and probes at least every five minutes until your app accepts one. |
@@ -7270,7 +7284,8 @@ components:
           since.
         - If the request scheduled a notification for a user whom you have since erased, the
           repeated response has `-` in place of that user's ID.
-        - Retries and skipped notifications count toward the rate limit.
+        - Skipped notifications count toward the rate limit. A retry counts only the recipients that
+          remain.
       schema: {type: string, minLength: 1, maxLength: 257}
       examples:
         repeated: {value: '"order-17-shipped"', summary: A key made from your own order number}
@@ -7571,7 +7586,7 @@ components:
           examples:
             preferences:
               value:
-                muted: ['marketing.*']
+                channels: {'marketing.*': {inbox: false}}
     PreferencesPatchBody:
       description: |
         The changes, as a JSON merge patch (RFC 7396) of the preferences. The `Content-Type` can
@@ -7585,7 +7600,7 @@ components:
           schema: {$ref: '#/components/schemas/PreferencesPatch'}
           examples:
             preferences:
-              value: {muted: ['marketing.*'], quietHours: null}
+              value: {channels: {'marketing.*': {inbox: false}}}
     WorkspacePreferencesBody:
       description: |
         A user's preferences for one workspace. Wherever they match a notification, they
@@ -7618,7 +7633,7 @@ components:
           schema: {$ref: '#/components/schemas/WorkspacePreferencesPatch'}
           examples:
             daily:
-              value: {emailSchedule: {'comment.*': daily}, muted: null}
+              value: {emailSchedule: {'comment.*': daily}}
     UpToBody:
       required: true
       content:
@@ -8021,7 +8036,7 @@ components:
           examples:
             preferences:
               value:
-                muted: ['marketing.*']
+                channels: {'marketing.*': {inbox: false}}
     StoredPreferences:
       description: |
         The user's preferences, without empty fields. If you have a kinds file, `kinds` has its
@@ -8250,7 +8265,8 @@ components:
         **When you retry after `unconfirmed`**
 
         - Send a notification again with the same `Idempotency-Key`. Only the recipients who were
-          missed get it.
+          missed get it. If it had no key, the same holds for the next identical request with the
+          same API key or token subject within ten minutes.
         - A retried deletion also waits for the replicas, so a 404 means that they have confirmed
           the deletion.
         - An unconfirmed logout doesn't delete the cookie, so that you can retry it. The retry ends
@@ -8641,9 +8657,9 @@ components:
           Responses use hours where possible, so `60m` becomes `1h`.
     Unsubscribed:
       description: |
-        The kinds or patterns that the user has unsubscribed from. Their email stays off until a
-        `PATCH` turns it on for exactly that pattern, or until a resubscribe. Herald ignores this
-        field in a write.
+        The kinds or patterns that the user has unsubscribed from. Their email stays off until
+        the user's own `PATCH` turns it on for exactly that pattern, or until a resubscribe. Herald
+        ignores this field in a write.
       type: array
       items: {$ref: '#/components/schemas/KindPattern'}
     EndedUnsubscribes:
@@ -10207,7 +10223,7 @@ components:
         Combines similar notifications into one inbox item, such as "Ana and 4 others liked this".
         See [groups](groups.md).
 
-        If the user has an unread item with the same `key`, `workspace` and `about`, this
+        If the user has an unread item with the same `key`, `kind`, `workspace` and `about`, this
         notification replaces that item and increases its count. You can't combine `group` with
         `collapseKey` or `ephemeral`. The length limits of these fields are in bytes.
 
@@ -10234,13 +10250,13 @@ components:
         To save memory, a group keeps the messages of only some of its events:
 
         - Its first event, and its last six.
-        - For each combination of kind and fallback, the oldest and the newest event whose fallback
-          is still pending. If the kind is rare in the group, it also keeps a few in between. An
-          event that would add a 101st combination starts a new group.
+        - For each combination of fallback and urgency, the oldest and the newest event whose
+          fallback is still pending. If the combination is rare in the group, it also keeps a few in
+          between. An event that would add a 101st combination starts a new group.
 
-        A group also stores about 20 bytes for each actor. If it has `about`, it keeps a small
-        record of each of its first 1,000 events, so that you can recall them by `ref`. All of this
-        is deleted with the user's notification history.
+        A group also stores about 20 bytes for each actor. It keeps a small record of each of its
+        first 1,000 events, with the actor's ID, so that you can recall them. All of this is deleted
+        with the user's notification history.
 
         If the group doesn't fit in a push notification's data, Herald leaves out the avatars first,
         and then actors.
@@ -10336,8 +10352,9 @@ components:
           type: string
     FailedOpen:
       description: |
-        Present if the recipient's preferences weren't available, so the notification reached the
-        inbox without a check. Its emails and push notifications wait for the preferences.
+        Present if the recipient's preferences weren't available, and Herald had none from the last
+        seven days, so the notification reached the inbox without a check. Its emails and push
+        notifications wait for the preferences.
       const: true
       type: boolean
     Warnings:
@@ -10353,8 +10370,8 @@ components:
           invisible character. Herald checks this when you send a notification, save a contact,
           preferences, device or session, add a user to a topic, allow or deny a user, or erase a
           user.
-        - Your backend's `PATCH` turns a user's email on although they had unsubscribed or reported
-          spam, or a `PUT` tries to.
+        - Your backend's `PATCH` or `PUT` tries to turn on email from which the user has
+          unsubscribed.
       type: array
       items: {type: string}
     Skipped:

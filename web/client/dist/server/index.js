@@ -698,10 +698,10 @@ var Herald = class {
     return this.#send("GET", "/sending", options);
   }
   /**
-   * Pauses email and push notifications on all nodes, until you call `resumeSending`.
+   * Pauses email, push and webhook fallbacks on all nodes, until you call `resumeSending`.
    *
    * The pause takes effect within two seconds, and lasts across restarts. Herald still accepts
-   * notifications, shows them in the inbox and sends webhooks.
+   * notifications, shows them in the inbox and sends other webhook events.
    *
    * The API key needs the scope `sending`.
    *
@@ -724,9 +724,10 @@ var Herald = class {
     return this.#send("POST", "/sending/resume", options);
   }
   /**
-   * Discards the unsent emails and push notifications of a workspace and kind. You can't undo this.
+   * Discards the unsent emails, push notifications and webhook fallbacks of a workspace and kind.
+   * You can't undo this.
    *
-   * The notifications stay in their inboxes, and their webhooks are still sent.
+   * The notifications stay in their inboxes.
    *
    * Set `before` to make the call safe to retry. Without it, the SDK doesn't retry a request that
    * may have reached the gateway, because the retry would also discard messages that you have sent
@@ -825,8 +826,8 @@ var Herald = class {
   /**
    * Removes one event from a user's grouped notification, and keeps the group's other events.
    *
-   * A long group keeps the messages of only some events, such as its first and its last six. For an
-   * event that is only counted, the call fails with the code `not_found`.
+   * It works for a group's first 1,000 events and its last six. For other events, the call can fail
+   * with the code `not_found`.
    *
    * The API key needs the scope `publish`.
    *
@@ -1421,7 +1422,7 @@ var Herald = class {
    * Reports a permanent bounce or a spam complaint.
    *
    * Use it if Herald can't read your email provider's webhooks. Herald ignores the event if it has
-   * sent no email to the address in the last seven days.
+   * sent no email to the address in the last seven days, or 90 days for a complaint.
    *
    * The API key needs the scope `publish`.
    *

@@ -204,7 +204,7 @@ export type FallbackSteps = readonly Fallback[] & Partial<Fallback>;
 export interface GroupEvent {
     /**
      * The group's name. Herald counts the event in the user's unread notification with the same key,
-     * workspace and resource.
+     * kind, workspace and resource.
      */
     key: string | number;
     /** The person who caused the event. */
@@ -673,7 +673,7 @@ export interface Sending {
     detail?: string;
     /** An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact. */
     notDue?: number;
-    /** The queue of each channel: `email`, `webpush`, `mobile` and your custom channels. */
+    /** The queue of each channel: `email`, `webpush`, `mobile`, `webhook` and your custom channels. */
     channels: Record<string, SendingQueue>;
     /** The sources with the most recipients in the last 24 hours, and in the last ten minutes. */
     recent: RecentFlow[];
@@ -960,8 +960,8 @@ export interface Preferences {
      */
     linked?: Record<string, ChannelLink>;
     /**
-     * The kind patterns that the user has unsubscribed from. Their email stays off until it is turned
-     * on for exactly that pattern. This field is read-only.
+     * The kind patterns that the user has unsubscribed from. Their email stays off until the user
+     * turns it on, or you resubscribe them. This field is read-only.
      */
     unsubscribed?: string[];
     /** The kinds in the kinds file. This field is read-only. */
