@@ -39,7 +39,7 @@ import (
 type exportCommand struct {
 	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to write. Without it, the export goes to standard output."`
 
-	Repair bool `name:"repair" env:"-" help:"Add what \"gateway import --repair\" needs after a restore: suppressions, devices, sessions, logouts and the list of users."`
+	Repair bool `name:"repair" env:"-" help:"Add what \"gateway import --repair\" needs after a restore: suppressions, devices, sessions, logouts, the list of users, and the list of pending messages."`
 }
 
 // importCommand is `gateway import`.
@@ -47,7 +47,9 @@ type importCommand struct {
 	File string `arg:"" optional:"" default:"-" env:"-" help:"The file to read. Without it, the command reads standard input."`
 
 	DryRun bool `name:"dry-run" env:"-" help:"Check the file without storing anything. This prints what would be imported and left out, how much memory it needs, any warnings, and a few rows as the inbox would show them. The exit code is 1 if the real import would stop."`
-	Repair bool `name:"repair" env:"-" help:"After a restore, make users' preferences, mutes, contacts, topics, devices and logins exactly what they are in the file, and erase the users whom it lacks. This also replaces what users have set themselves. Write the file with \"gateway export --repair\", from the data that the restore has replaced. Without --data, this also pauses sending."`
+	Repair bool `name:"repair" env:"-" help:"After a restore, make users' preferences, mutes, contacts, topics, devices and logins exactly what they are in the file, and erase the users whom it lacks. This also replaces what users have set themselves. Pending messages that the file lacks are listed as failed instead of being sent, and scheduled notifications that it lacks are dropped. Write the file with \"gateway export --repair\", from the data that the restore has replaced. Without --data, this also pauses sending."`
+
+	KeepScheduled bool `name:"keep-scheduled" env:"-" help:"With --repair, keep the scheduled notifications and broadcasts that the file lacks. Use this if the restore is meant to bring them back. Those that have gone out since the backup then go out again."`
 }
 
 const backupHelp = `The command needs REDIS_URL or --data. Run it with the same settings as the gateway, which "gateway serve --help" lists.`
@@ -196,7 +198,7 @@ func (c importCommand) run(cfg *app.Config) int {
 		defer func() { _ = file.Close() }()
 
 		if c.Repair {
-			return b.Repair(context.Background(), file, c.DryRun)
+			return b.Repair(context.Background(), file, commands.RepairOptions{DryRun: c.DryRun, KeepScheduled: c.KeepScheduled})
 		}
 		if !c.DryRun {
 			return b.Import(context.Background(), file)

@@ -61,7 +61,7 @@ const (
 )
 
 const somePending = `Pending: %s.
-What is pending may have gone out since the backup, and would then be sent again.`
+What is pending may have gone out since the backup. Without --repair, it would be sent again.`
 
 const nonePending = "Pending: nothing."
 
@@ -71,7 +71,9 @@ const nonePending = "Pending: nothing."
 const (
 	repairFromReplaced = `Before you start the gateway, bring back users' choices, devices, logouts and erasures:
        %[1]s export --repair %[2]s %[4]s && %[1]s import --repair %[3]s %[4]s
-     If you are restoring to undo such a change, leave out both --repair flags: the import
+     This also stops the messages and scheduled notifications that have been sent or canceled
+     since. If you are restoring to get scheduled ones back, add --keep-scheduled to the import.
+     If you are restoring to undo a change to users, leave out both --repair flags: the import
      then removes nothing. On a staging copy, skip this step.`
 
 	importReplaced = `Before you start the gateway, add the preferences, contacts and memberships of the replaced data:

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -72,13 +73,16 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	d := fallback.Deps{Broker: g.broker, InAudience: g.broadcasts.Reaches, EndSuppression: g.bounces.EndSuppression}
 	d.HasFewRecipients = g.broadcasts.HasFewRecipients
 	d.Channels = g.channels()
+	d.WriteThrough = func(ctx context.Context, userID string, record func()) error {
+		return g.explainer.Journal.WriteThrough(ctx, userID, record)
+	}
 	if g.directory != nil {
 		d.Preferences = g.directory.ForMessage
 	}
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
 		Held: g.sending.MustHold, Discarded: g.sending.Discarded, FloodLimit: s.flood, QuietSummary: s.QuietSummary,
-		Kept: g.keptHistory, LogLength: g.logLength,
+		Kept: g.keptHistory, LogLength: g.logLength, Stopped: &sendcontrol.Stopped{Store: g.sending, Keys: g.keys},
 		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
 

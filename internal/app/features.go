@@ -24,6 +24,7 @@ func (c *Config) list(more []Feature) []Feature {
 		settler{},
 		&c.lockSettings,
 		FeatureFunc(nodes),
+		FeatureFunc(origin),
 		FeatureFunc(sendingState),
 		&c.limitSettings,
 		new(webhookSettings),

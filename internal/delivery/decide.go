@@ -28,6 +28,7 @@ type Facts struct {
 
 	Unserved   bool // no node has the channel
 	Discarded  bool // the operator has discarded its messages
+	Stopped    bool // the repair after a restore has stopped its message
 	LeftTopic  bool // it is the copy of a broadcast whose topics the user has left
 	NoReceiver bool // the user has no address, browser or phone
 	Suppressed bool // the user's address has bounced, and the kind is not locked
@@ -88,6 +89,7 @@ const (
 	Removed    = "gone"
 	Unserved   = "not_configured"
 	Discarded  = "discarded"
+	Stopped    = "stopped"
 	LeftTopic  = "left_topic"
 	Muted      = "muted"
 	TurnedOff  = "turned_off"
@@ -113,6 +115,8 @@ func Decide(f Facts) Decision {
 		return skip(f.Met, User)
 	case f.Gone:
 		return skip(Removed, "")
+	case f.Stopped:
+		return skip(Stopped, Operator)
 	case f.Discarded:
 		return skip(Discarded, Operator)
 	case f.Unserved:
@@ -151,6 +155,7 @@ var because = map[string]string{
 	Removed:                     "the notification was removed first",
 	Unserved:                    "no gateway had this channel configured",
 	Discarded:                   "the operator {had|has} discarded such messages",
+	Stopped:                     StoppedByRepair,
 	LeftTopic:                   "the user was removed from the topic",
 	Muted:                       "preferences or a default {had|have} its kind muted",
 	Muted + " by user":          "the user's preferences {had|have} its kind muted",

@@ -17,6 +17,9 @@ const QueueFull = "the queue was full"
 // Outlived is the detail in a delivery record if the message was due, but its notification's retention ended first.
 const Outlived = "the retention removed its notification while it was still waiting to be sent"
 
+// StoppedByRepair is the detail in a delivery record if the repair after a restore has stopped the message.
+const StoppedByRepair = "a backup was restored, and the message had been sent or canceled since that backup"
+
 // Listing records which notifications a message, such as a digest, has listed when it had no room for all of them. A
 // nil Listing means that the message listed everything.
 type Listing struct {

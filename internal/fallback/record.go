@@ -136,7 +136,10 @@ func (f *Fallback) recordSkipped(ctx context.Context, skipped []*sendpolicy.Verd
 			n++
 		}
 
-		f.record(ctx, skipped[:n], outcome{Decision: skipped[0].Decision, receivers: receivers})
+		if skipped[0].Reason != delivery.Stopped { // the repair has recorded a failure
+			f.record(ctx, skipped[:n], outcome{Decision: skipped[0].Decision, receivers: receivers})
+		}
+
 		skipped = skipped[n:]
 	}
 }

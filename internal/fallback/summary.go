@@ -26,6 +26,8 @@ type summary struct {
 	paused  bool // the user has paused notifications, so whatever is sent is exempt from that
 	skipped []*sendpolicy.Verdict
 	held    []*sendpolicy.Verdict // by the user's pause
+
+	list func(context.Context, []*sendpolicy.Candidate) error // if set, it gets the candidates, and nothing is decided
 }
 
 func (f *Fallback) newSummary(timer delayed.Entry, ch *channel, window notify.ID) *summary {
@@ -94,6 +96,10 @@ func (s *summary) gatherNewest(ctx context.Context, state digests.State) error {
 
 // add adds the verdicts on some cases to items, held or skipped.
 func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error {
+	if s.list != nil {
+		return s.list(ctx, cases)
+	}
+
 	verdicts, err := s.f.sources.Decide(ctx, cases...)
 	needed, skipped := sendpolicy.Split(verdicts)
 

@@ -13,6 +13,7 @@ import (
 	"herald/internal/inbox"
 	"herald/internal/operate/backup"
 	"herald/internal/operate/retention"
+	"herald/internal/redis/box"
 	"herald/internal/redis/redisx"
 )
 
@@ -36,6 +37,7 @@ type Backup struct {
 	// Of the last import.
 	policy   retention.Policy
 	warnings []string
+	report   []string // of a repair
 }
 
 // OpenBackup fails only with ErrEmbedded. With HERALD_DATA, call ReachData first. progress may be nil. The
@@ -200,6 +202,18 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (backup.Exported, erro
 		return backup.Exported{}, err
 	}
 
+	if b.data.ForRepair && b.cfg.Data != "" && box.IsIncomplete(b.cfg.Data) {
+		b.warn("this data is incomplete, so a repair from it stops no pending message")
+	} else if b.data.ForRepair {
+		gateway, err := b.openGateway()
+		if err != nil {
+			return backup.Exported{}, err
+		}
+		defer gateway.Close()
+
+		b.data.ListPending = gateway.EachPending
+	}
+
 	return b.data.Export(ctx, w)
 }
 
@@ -214,8 +228,8 @@ func (b *Backup) Describe(s backup.Summary) string { return b.data.Describe(s) }
 // Warnings returns those of the last import's settings and records.
 func (b *Backup) Warnings() []string { return b.warnings }
 
-// LeftOut is backup.Backup.LeftOut.
-func (b *Backup) LeftOut() []string { return b.data.LeftOut() }
+// LeftOut returns sentences about what the last import has left out, or the last repair has stopped.
+func (b *Backup) LeftOut() []string { return append(b.data.LeftOut(), b.report...) }
 
 // Import stores the records in r, and returns a summary for people. Its error says what has been stored.
 func (b *Backup) Import(ctx context.Context, r io.Reader) (string, error) {

@@ -444,7 +444,7 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		if f.Reason == delivery.Removed && !it.ends.IsZero() {
 			f.Reason = Expired
 		}
-		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Unserved)
+		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Stopped || it.Unserved)
 
 		if !latest(f.Due, f.Closes).After(p.now) || (c.State.InOrder && v.RetryIn() > 0) {
 			f.Retry = c.failedAttempt()

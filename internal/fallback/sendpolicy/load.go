@@ -43,6 +43,7 @@ type FactLoader struct {
 	Channels     []delivery.Channel   // the channels that this node has configured
 	Workspaces   *workspaces.Store
 	Discarded    func(ctx context.Context, frame string, locked bool) (bool, error)
+	Stopped      *sendcontrol.Stopped
 	Flood        *sendcontrol.FloodLimit
 	InAudience   func(ctx context.Context, userID, broadcastID string) (bool, error)
 	// NoReceiver reports whether the user has no device or address on a channel. Only forecasts need it, because the
@@ -90,7 +91,7 @@ func (s *FactLoader) Load(ctx context.Context, candidates ...*Candidate) error {
 		}
 	}
 
-	for _, load := range []func(context.Context, []*Item) error{s.loadDiscards, s.loadAudience, s.loadRecipient} {
+	for _, load := range []func(context.Context, []*Item) error{s.loadStopped, s.loadDiscards, s.loadAudience, s.loadRecipient} {
 		items := neededItems(candidates...)
 		if len(items) == 0 {
 			return nil

@@ -29,7 +29,7 @@
 // On a Cluster an export reads all shards. It fails instead of replacing an earlier file if a shard has
 // no records, but the file has some for five users or topics that belong there.
 //
-// After a restore, an export and an import can repair the data (repair.go).
+// After a restore, an export and an import can repair the data (repair.go, repairpending.go).
 //
 // An import also takes notifications from another system (history.go).
 //
@@ -92,6 +92,8 @@ type Progress struct {
 type Backup struct {
 	// ForRepair makes Export add the records that Repair needs.
 	ForRepair bool
+	// ListPending makes Export add what is pending, so that Repair can stop the rest. Optional.
+	ListPending Lister
 
 	rdb     redisx.Commands
 	o       Options
@@ -128,7 +130,7 @@ func New(rdb redisx.Commands, o Options) *Backup {
 	b := &Backup{rdb: rdb, o: o}
 	b.kinds = b.ownKinds()
 	b.addEntryKinds()
-	b.kinds = append(b.kinds, userKind, keyKind)
+	b.kinds = append(b.kinds, userKind, keyKind, pendingKind, pendingEndKind)
 
 	return b
 }

@@ -50,6 +50,9 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (Exported, error) {
 		e.progress.Total += max(0, before[i].keys)
 	}
 	fmt.Fprintf(e.out, "{\"type\":%q,\"version\":%d}\n", typeHeader, version) // Flush reports errors
+	if b.ListPending != nil {
+		e.exportPending(ctx)
+	}
 	for i, server := range servers {
 		records := e.progress.Records
 		if err := e.scan(ctx, server); err != nil {

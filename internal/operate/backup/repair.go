@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"herald/internal/delivery/sendcontrol"
+	"herald/internal/delivery/unsent"
 	"herald/internal/login/logouts"
 	"herald/internal/recipients"
 	"herald/internal/redis/janitor"
+	"herald/internal/redis/keyschema"
 	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
@@ -24,6 +26,10 @@ type Repair struct {
 	Erased []string
 	// Spared has the users whom the file lacks, but whom a gateway may have created since the restore.
 	Spared map[string]bool
+	// Started means that a gateway may have run on the restored data.
+	Started bool
+	// Doubt says why the file cannot tell which pending items to stop. It is "" if it can.
+	Doubt string
 
 	b      *Backup
 	file   replay
@@ -31,7 +37,13 @@ type Repair struct {
 	stale  []string        // keys that the file lacks
 	paused bool            // by a restore
 
+	listsPending bool // the file has a pendingEnd
+
+	pending map[unsent.Name]string // of the file, with their progress
+	origins map[string]string      // the file's keys of membership.OriginFamily, with their values
+
 	exportedAt int64 // in Unix ms
+	since      int64 // what is newer, in Unix ms, has happened after the restore
 }
 
 var errUnrelated = errors.New("it would erase most users, or most of a shard's, so the file is probably incomplete, or not from the data " +
@@ -49,6 +61,9 @@ func (b *Backup) PlanRepair(ctx context.Context, r io.Reader, hasMarks bool) (*R
 	}
 
 	repair := &Repair{b: b, file: file, keys: map[string]bool{}, Spared: map[string]bool{}}
+	repair.pending = map[unsent.Name]string{}
+	repair.origins = map[string]string{}
+	repair.Doubt = "the file does not list what was pending, because the replaced data is incomplete, or an earlier release has written the file"
 
 	err := repair.plan(ctx, hasMarks)
 	if err != nil {
@@ -80,13 +95,17 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		}
 	}
 
-	historyFrom, descends, err := r.readFile(mark.Member.(string))
+	known, descends, err := r.readFile(mark.Member.(string))
 	if err != nil {
 		return err
 	}
 
 	if !descends && mark != noMark && !r.paused {
 		return errors.New("this data has moved on since the file was written, so a repair would undo newer choices: import the file without --repair")
+	}
+
+	if !descends && mark != noMark {
+		r.Doubt = "the replaced data does not descend from the backup"
 	}
 
 	restoredAt := sending.RestoredAt
@@ -99,10 +118,13 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		since = r.exportedAt
 	}
 	started := membership.MayHaveStarted(ctx, b.rdb, b.o.Keys, time.UnixMilli(since))
+	r.since = since
+	r.Started = started
 
 	users := map[string]bool{}
 	kept, erased := map[string]int{}, map[string]int{} // by shard; erased also counts those who may have been
 	allErased := 0
+	var origins []string
 	err = janitor.Scan(ctx, b.rdb, b.o.Keys.Key("*"), janitor.Options{Budget: b.o.Budget, Pause: time.Microsecond}, func(keys []string) error {
 		found, err := b.newUsers(ctx, keys, users)
 		if err != nil {
@@ -110,9 +132,9 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		}
 
 		for _, u := range found {
-			from, exists := historyFrom[u.userID]
+			record, exists := known[u.userID]
 			isNew := restoredAt != 0 && u.oldest > restoredAt
-			cameBack := u.oldest != 0 && u.oldest < from
+			cameBack := u.oldest != 0 && u.oldest < record.HistoryFrom
 			shard := redisx.Shard(ctx, b.rdb, recipients.PreferencesFamily.Of(b.o.Keys, u.userID))
 
 			if !exists && (isNew || (started && (u.oldest == 0 || u.oldest > since))) {
@@ -121,6 +143,12 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 
 			if isNew || (exists && !cameBack) {
 				kept[shard]++
+
+				isBehind := exists && u.oldest != 0 && record.Newest < u.newest && (u.newest <= since || !started)
+				if isBehind && !descends && r.Doubt == "" {
+					r.Doubt = fmt.Sprintf("the replaced data does not descend from the backup, because it lacks the newest notification of the user %q", u.userID)
+				}
+
 				continue
 			}
 
@@ -132,6 +160,9 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		}
 
 		keys, err = b.copiedKeys(ctx, keys)
+		origins = append(origins, slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+			return copiedFamily(key, b.o.Keys.Prefix) != membership.OriginFamily
+		})...)
 		r.stale = append(r.stale, slices.DeleteFunc(keys, func(key string) bool {
 			_, inFile := r.keys[key]
 			return inFile || r.spares(key) || r.isNeverRemoved(key)
@@ -153,6 +184,24 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		}
 	}
 
+	return r.checkOrigins(ctx, origins)
+}
+
+// checkOrigins compares the restored data's keys of membership.OriginFamily with the file's.
+func (r *Repair) checkOrigins(ctx context.Context, keys []string) error {
+	for _, key := range keys {
+		origin, err := r.b.rdb.Get(ctx, key).Result()
+		if err != nil {
+			return redisx.Unavailable("read the origin of the data", err)
+		}
+
+		// Release 0.14.0 exports no origins, and a node that starts after the restore may add one.
+		if r.listsPending && origin != r.origins[key] && keyschema.Number(origin) < r.exportedAt {
+			return errors.New("the file is from another deployment, or from a Redis that was emptied after the backup: " +
+				"import it without --repair, which removes nothing")
+		}
+	}
+
 	return nil
 }
 
@@ -160,7 +209,7 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 func (r *Repair) isNeverRemoved(key string) bool {
 	family := copiedFamily(key, r.b.o.Keys.Prefix)
 
-	return family == marksFamily || family == logouts.LastingFamily || family == logouts.ListFamily
+	return family == marksFamily || family == membership.OriginFamily || family == logouts.LastingFamily || family == logouts.ListFamily
 }
 
 // spares reports whether a key of a spared user stays. Their devices, sessions and topics do not, because those are
@@ -171,17 +220,27 @@ func (r *Repair) spares(key string) bool {
 	return r.Spared[userID] && !slices.Contains([]string{"push", "mobile1", "sessions", "topics"}, suffix)
 }
 
-// readFile returns each user's HistoryFrom, and whether the file has the mark of a backup.
-func (r *Repair) readFile(mark string) (historyFrom map[string]int64, hasMark bool, _ error) {
-	historyFrom = map[string]int64{}
+// readFile returns each user's record, and whether the file has the mark of a backup.
+func (r *Repair) readFile(mark string) (users map[string]userRecord, hasMark bool, _ error) {
+	users = map[string]userRecord{}
 	progress := Progress{Phase: "checking", Total: r.file.size}
 
 	err := r.b.pass(r.file.first, r.b.kinds, &progress, func(_ *kind, record any) error {
 		switch record := record.(type) {
 		case userRecord:
-			historyFrom[record.UserID] = record.HistoryFrom
+			users[record.UserID] = record
 			r.exportedAt = record.ExportedAt
+		case pendingRecord:
+			r.pending[record.Name] = record.Progress
+		case pendingEnd:
+			r.listsPending = true
+			r.Doubt = ""
 		case keyRecord:
+			if copiedFamily(record.Key, "") == membership.OriginFamily {
+				r.origins[r.b.o.Keys.Key(record.Key)] = string(record.Values[1])
+				break
+			}
+
 			r.keys[r.b.o.Keys.Key(record.Key)] = false
 			if record.Key == marksFamily.Name {
 				hasMark = hasMark || slices.ContainsFunc(record.Values, func(value []byte) bool { return string(value) == mark })
@@ -190,11 +249,11 @@ func (r *Repair) readFile(mark string) (historyFrom map[string]int64, hasMark bo
 
 		return nil
 	})
-	if err == nil && len(historyFrom)+len(r.keys) == 0 {
+	if err == nil && len(users)+len(r.keys) == 0 {
 		err = errors.New("the file has nothing for a repair: write it with gateway export --repair")
 	}
 
-	return historyFrom, hasMark, err
+	return users, hasMark, err
 }
 
 // Pause pauses sending as a restore does, unless one has.
@@ -256,7 +315,7 @@ func (r *Repair) queueKey(ctx context.Context, p redisx.Pipeline, record keyReco
 	key := space.Key(record.Key)
 	family := copiedFamily(record.Key, "")
 
-	if family == marksFamily { // the restored notifications do not descend from later backups
+	if family == marksFamily || family == membership.OriginFamily { // the restored notifications do not descend from later backups
 		return
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/inbox"
 	"herald/internal/redis/keyschema"
+	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 
@@ -25,6 +26,7 @@ type userRecord struct {
 	// that has an earlier notification is from before an erasure.
 	HistoryFrom int64 `json:"historyFrom"`
 	ExportedAt  int64 `json:"exportedAt"` // in Unix ms
+	Newest      int64 `json:"newest"`     // the ID of the user's last notification; missing in files of release 0.14.0
 }
 
 const noHistory = math.MaxInt64
@@ -47,7 +49,12 @@ var (
 		name: "user", noun: "user", optional: true,
 		owner: noOwner, key: noKey, warnings: noWarnings,
 		parse: func(l *line) any {
-			return userRecord{UserID: l.id("userId"), HistoryFrom: l.count("historyFrom"), ExportedAt: l.count("exportedAt")}
+			r := userRecord{UserID: l.id("userId"), HistoryFrom: l.count("historyFrom"), ExportedAt: l.count("exportedAt")}
+			if l.has("newest") {
+				r.Newest = l.count("newest")
+			}
+
+			return r
 		},
 	}
 	keyKind = kind{
@@ -82,7 +89,7 @@ func parseKeyRecord(l *line) any {
 // copiedFamily returns the family of a key that an export for a repair copies, and otherwise nil.
 func copiedFamily(key, prefix string) *keyschema.Family {
 	f, found := keyschema.Find(key)
-	if f == nil || found != prefix || (!f.Repaired && f != marksFamily) {
+	if f == nil || found != prefix || (!f.Repaired && f != marksFamily && f != membership.OriginFamily) {
 		return nil
 	}
 
@@ -116,6 +123,7 @@ func (b *Backup) copiedKeys(ctx context.Context, keys []string) (copied []string
 type userHistory struct {
 	userID string
 	oldest int64 // the ID of the oldest stored notification, or 0
+	newest int64 // see userRecord.Newest
 	from   int64 // see userRecord.HistoryFrom
 }
 
@@ -139,21 +147,27 @@ func (b *Backup) newUsers(ctx context.Context, keys []string, seen map[string]bo
 	defer cancel()
 
 	oldest := make([]*redis.XMessageSliceCmd, len(users))
-	hadAny := make([]*redis.BoolCmd, len(users))
+	newest := make([]*redis.SliceCmd, len(users))
 	redisx.PipelineEach(ctx, b.rdb, logs, func(p redisx.Pipeline, i int) {
 		oldest[i] = p.XRangeN(ctx, logs[i], "-", "+", 1)
-		hadAny[i] = p.HExists(ctx, names.State(users[i].userID), "last")
+		newest[i] = p.HMGet(ctx, names.State(users[i].userID), "last")
 	})
 
 	for i := range users {
-		err := errors.Join(oldest[i].Err(), hadAny[i].Err())
+		var state struct {
+			Last int64 `redis:"last"`
+		}
+		_ = newest[i].Scan(&state) // 0 if it is missing
+		users[i].newest = state.Last
+
+		err := errors.Join(oldest[i].Err(), newest[i].Err())
 		switch {
 		case redis.HasErrorPrefix(err, "WRONGTYPE"): // damage proves no erasure
 		case err != nil:
 			return nil, redisx.Unavailable("read a user's history", err)
 		case len(oldest[i].Val()) > 0:
 			users[i].read(oldest[i].Val()[0])
-		case !hadAny[i].Val():
+		case newest[i].Val()[0] == nil:
 			users[i].from = noHistory
 		}
 	}
@@ -187,7 +201,7 @@ func (e *exporter) exportForRepair(ctx context.Context, keys []string) error {
 	}
 
 	for _, u := range users {
-		_ = e.write(userKind, "", userRecord{userKind.name, u.userID, u.from, time.Now().UnixMilli()}) // Flush reports errors
+		_ = e.write(userKind, "", userRecord{userKind.name, u.userID, u.from, time.Now().UnixMilli(), u.newest}) // Flush reports errors
 	}
 
 	keys, err = e.copiedKeys(ctx, keys)

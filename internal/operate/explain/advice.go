@@ -147,6 +147,10 @@ func (e *Explainer) remedy(ctx context.Context, f *facts, a Answer, channel stri
 		return "Publish the notification again, if the user still needs it."
 	}
 
+	if s.response == delivery.StoppedByRepair {
+		return "The user probably has it already, or should not get it. Otherwise resend it with " + resendRoute + "."
+	}
+
 	w := wordingOf(channel)
 	hasAddress := via.Of(channel).StoredAddress
 

@@ -64,11 +64,11 @@ func TestSkippedEmailsDoNotPushOutFailures(t *testing.T) {
 	j := journalOn(rdb)
 
 	j.Keep(rejection("ana", "email", time.Now().Add(-time.Minute)))
-	for i := range failuresKept + 1 {
+	for i := range FailuresKept + 1 {
 		j.Keep(skippedAfterBounce(fmt.Sprint("user", i), time.Now()))
 	}
 
-	expectEmailCount(t, j, FailureCount{Failed: 1, Suppressed: failuresKept, Partial: true})
+	expectEmailCount(t, j, FailureCount{Failed: 1, Suppressed: FailuresKept, Partial: true})
 	expectFailures(t, j, "ana email")
 
 	page, err := j.Failures(t.Context(), FailureQuery{Limit: 1, Suppressed: true})

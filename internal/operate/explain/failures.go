@@ -31,7 +31,7 @@ import (
 // entry, with its last failure. Of webhooks, only notification.unacked is listed. Addresses are masked there, but a
 // user id that is an address is not.
 
-// failuresKey: zset with all scores 0; a channel's last failuresKept failures, each as its cursor, a tab and its JSON.
+// failuresKey: zset with all scores 0; a channel's last FailuresKept failures, each as its cursor, a tab and its JSON.
 // Lives for the retention after the last one.
 func (j *Journal) failuresKey(channel string) string {
 	return failuresFamily.Key(j.keys, channel)
@@ -41,7 +41,8 @@ func (j *Journal) failuresKey(channel string) string {
 // erasure of any other user a search, so it is written first and keeps more. Lives for Journal.life.
 func (j *Journal) missedKey(channel string) string { return missedFamily.Key(j.keys, channel) }
 
-const failuresKept = 1000 // for each channel
+// FailuresKept is how many failures are listed for each channel.
+const FailuresKept = 1000
 
 // Two more kinds of lists are stored like a channel's, so that their entries cannot push its failures out. suppressedList
 // has the emails that were skipped because their address had bounced. resentList has the resends that were sent.
@@ -65,10 +66,10 @@ func listsOf(channels []string) []string {
 // keptIn returns how many entries a list keeps.
 func keptIn(list string) int {
 	if strings.HasSuffix(list, resentSuffix) {
-		return 2 * failuresKept // for the failures and the suppressed emails
+		return 2 * FailuresKept // for the failures and the suppressed emails
 	}
 
-	return failuresKept
+	return FailuresKept
 }
 
 // list returns the name of the list that an entry belongs to.

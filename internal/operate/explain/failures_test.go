@@ -106,18 +106,18 @@ func TestAStormOfFailuresInOneMillisecond(t *testing.T) {
 	a, b := journalOn(rdb), journalOn(rdb)
 	a.Keep(rejection("earlier", "webhook", now.Add(-time.Minute)))
 	a.Keep(rejection("too old", "webhook", now.Add(-time.Hour-time.Minute)))
-	for i := range 3 * failuresKept {
+	for i := range 3 * FailuresKept {
 		a.Keep(rejection(fmt.Sprint("a", i), "webpush", now))
-		if b.Keep(rejection(fmt.Sprint("b", i), "webpush", now)); i%failuresKept == 0 {
+		if b.Keep(rejection(fmt.Sprint("b", i), "webpush", now)); i%FailuresKept == 0 {
 			b.Flush()
 		}
 	}
-	if n := len(a.unlisted["webpush"]); n != failuresKept {
+	if n := len(a.unlisted["webpush"]); n != FailuresKept {
 		t.Errorf("%d failures are in memory", n)
 	}
 	b.Flush()
 	all := allFailures(t, a, FailureQuery{Limit: 77})
-	if distinct := len(slices.Compact(slices.Sorted(slices.Values(all)))); len(all) != failuresKept+1 || distinct != len(all) {
+	if distinct := len(slices.Compact(slices.Sorted(slices.Values(all)))); len(all) != FailuresKept+1 || distinct != len(all) {
 		t.Errorf("%d failures, of which %d differ", len(all), distinct)
 	}
 	for _, q := range []FailureQuery{{Channel: "webhook", Limit: 1}, {Before: fmt.Sprint(now.UnixMilli()), Limit: 1}} {
@@ -125,7 +125,7 @@ func TestAStormOfFailuresInOneMillisecond(t *testing.T) {
 			t.Errorf("%+v: %q", q, got)
 		}
 	}
-	for key, want := range map[string]int64{a.failuresKey("webpush"): failuresKept, a.missedKey("webpush"): 2 * failuresKept, a.failuresKey("webhook"): 1} {
+	for key, want := range map[string]int64{a.failuresKey("webpush"): FailuresKept, a.missedKey("webpush"): 2 * FailuresKept, a.failuresKey("webhook"): 1} {
 		if n, life := rdb.ZCard(t.Context(), key).Val(), rdb.PTTL(t.Context(), key).Val(); n != want || life <= 0 {
 			t.Errorf("%s has %d members, and lives for %v", key, n, life)
 		}

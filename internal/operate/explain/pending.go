@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/notify"
@@ -318,6 +319,7 @@ func (e *Explainer) factLoader(f *facts) *sendpolicy.FactLoader {
 	}
 	if e.Sending != nil {
 		s.Discarded = e.Sending.Discarded
+		s.Stopped = &sendcontrol.Stopped{Store: e.Sending, Keys: e.Keys}
 	}
 	if e.Broadcasts != nil {
 		s.InAudience = e.Broadcasts.Reaches

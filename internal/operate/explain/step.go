@@ -133,7 +133,7 @@ func attempted(d inbox.Delivery) Step {
 		}
 		return step(Failed, at, "receiver_gone", "It was not delivered at %s, because %s%s.", clock(at), w.Gone, response)
 	case inbox.DeliveryGivenUp:
-		if d.Detail == delivery.QueueFull || d.Detail == delivery.Outlived {
+		if d.Detail == delivery.QueueFull || d.Detail == delivery.Outlived || d.Detail == delivery.StoppedByRepair {
 			return step(Failed, at, delivery.GivenUp, "It was dropped at %s, because %s.", clock(at), d.Detail)
 		}
 

@@ -21,7 +21,17 @@ type Source struct {
 func (t *Trial) NoteSource(s Source) {
 	text, _ := json.Marshal(s) // these types always encode
 	t.real.replaceFile(filepath.Join(t.real.Store(), sourceName), text)
+
+	if s.Incomplete && s.Name != "" {
+		t.real.replaceFile(filepath.Join(t.real.Path, s.Name, incompleteName), nil)
+	}
 }
+
+// incompleteName is a file in a replaced-* directory that has lost data. CheckLoss cannot tell there.
+const incompleteName = "herald.incomplete"
+
+// IsIncomplete reports whether a restore has found that the data, which it has moved to a path, had lost some.
+func IsIncomplete(path string) bool { return !missing(filepath.Join(path, incompleteName)) }
 
 // Source returns what NoteSource has recorded. ok is false if the data needs no repair.
 func (d *Dir) Source() (s Source, ok bool) {

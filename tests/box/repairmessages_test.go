@@ -1,0 +1,468 @@
+package box
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"herald/internal/testing/await"
+	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/mailtest"
+	"herald/internal/testing/mobiletest"
+	"herald/internal/testing/pushtest"
+	"herald/internal/testing/redistest"
+)
+
+// mailroom is a deployment with every channel, and every kind of waiting message. Each user has one kind, and the
+// titles of the user's notifications name the user, as in "for-digest".
+type mailroom struct {
+	t        *testing.T
+	g        *gatewaytest.Gateway
+	env      []string
+	mail     *mailtest.Mock
+	expo     *mobiletest.Expo
+	browser  *pushtest.Browser
+	ids      map[string]int64  // of each user's newest notification
+	deferred map[string]string // the IDs of scheduled notifications and broadcasts, by title
+
+	mu    sync.Mutex
+	posts []string // guarded by mu: webhooks and the messages of the custom channel
+}
+
+const webhookSecret = "whsec_c2VjcmV0IG9mIHRoZSBkb2N1bWVudGF0aW9u"
+
+// The users whose messages are pending in the backup, by what happens to those afterwards.
+var (
+	sentSince     = []string{"custom", "digest", "group", "mobile", "push", "quiet", "resent", "series", "single", "steps", "webhook", "webhookdigest"}
+	canceledSince = []string{"discarded", "left", "read", "readlater", "recalled", "recalledlater"}
+)
+
+func newMailroom(t *testing.T) (*mailroom, []string) {
+	m := &mailroom{t: t, mail: mailtest.StartMock(t, mailtest.MockOptions{}), expo: mobiletest.NewExpo(t)}
+	m.browser = pushtest.Start(t).Subscribe()
+	m.ids = map[string]int64{}
+	m.deferred = map[string]string{}
+
+	app := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.posts = append(m.posts, string(body))
+	}))
+	t.Cleanup(app.Close)
+
+	return m, []string{
+		"HERALD_KEY_PREFIX=shop:", "HERALD_SMTP_URL=smtp://" + m.mail.Addr, "HERALD_EMAIL_FROM=notify@example.com",
+		"HERALD_PUBLIC_URL=http://127.0.0.1:1", "HERALD_EMAIL_RATE=off", "HERALD_PUSH_HOSTS=127.0.0.1",
+		"HERALD_MOBILE_APPS_FILE=" + mobiletest.AppsFile(t, map[string]map[string]any{"shop": m.expo.App()}),
+		"HERALD_CHANNELS_FILE=" + writeTemp(t, fmt.Sprintf(`[{"name":"sms","url":%q,"secret":%q}]`, app.URL, webhookSecret)),
+		"HERALD_WEBHOOK_URL=" + app.URL, "HERALD_WEBHOOK_SECRET=" + webhookSecret,
+		"HERALD_WEBHOOK_EVENTS=notification.unacked,notification.read",
+	}
+}
+
+func (m *mailroom) call(method, path, body string) string {
+	m.t.Helper()
+
+	return backend(m.t, m.g, method, path, body)
+}
+
+func (m *mailroom) asUser(user, path, body string) {
+	m.t.Helper()
+
+	response := m.g.Do("POST", path, body, "Authorization: Bearer "+gatewaytest.UserToken(user))
+	if response.Status >= http.StatusBadRequest {
+		m.t.Fatalf("%s: %d %s", path, response.Status, response.Body)
+	}
+}
+
+func stepVia(channel, after, more string) string {
+	return fmt.Sprintf(`{"after":%q,"unless":"read","via":[%q]%s}`, after, channel, more)
+}
+
+func (m *mailroom) publish(user, fallback, more string) {
+	m.call("PUT", "/users/"+user+"/contact", fmt.Sprintf(`{"email":"%s@example.com"}`, user))
+
+	body := fmt.Sprintf(`{"userId":%q,"message":{"title":"for-%[1]s"},"fallback":%s%s}`, user, fallback, more)
+	m.ids[user] = int64(m.g.PublishBody(body).ID)
+}
+
+func (m *mailroom) path(user string) string {
+	return fmt.Sprintf("/users/%s/notifications/%d", user, m.ids[user])
+}
+
+func (m *mailroom) schedule(title, fields string) {
+	response := m.call("POST", "/notify", fmt.Sprintf(`{"message":{"title":%q},%s}`, title, fields))
+	m.deferred[title] = step(m.t, response, `"(?:scheduled|broadcast)":"([^"]+)"`)
+}
+
+func (m *mailroom) setQuiet(quiet bool) {
+	hours := "null"
+	if quiet {
+		now := time.Now().UTC()
+		hours = fmt.Sprintf(`{"from":%q,"to":%q,"timezone":"UTC"}`, now.Add(-time.Hour).Format("15:04"), now.Add(time.Hour).Format("15:04"))
+	}
+
+	m.call("PATCH", "/users/quiet/preferences", `{"quietHours":`+hours+`}`)
+}
+
+// received counts the messages that have arrived since the mailroom was made, by user.
+func (m *mailroom) received() map[string]int {
+	m.mu.Lock()
+	all := slices.Concat(m.posts, m.mail.Messages())
+	m.mu.Unlock()
+
+	counts := map[string]int{"push": len(m.browser.Messages()), "mobile": len(m.expo.Pushes())}
+	for _, text := range all {
+		if match := regexp.MustCompile(`for-([a-z]+)|"notification\.read".*"(click)er"`).FindStringSubmatch(text); match != nil {
+			counts[match[1]+match[2]]++
+		}
+	}
+
+	return counts
+}
+
+func (m *mailroom) awaitMore(before map[string]int, users ...string) {
+	m.t.Helper()
+
+	for _, user := range users {
+		await.True(m.t, user+" gets a message", func() bool { return m.received()[user] > before[user] })
+	}
+}
+
+// fill starts a gateway that sends nothing, and returns when every message waits where it should.
+func (m *mailroom) fill() {
+	m.g = gatewaytest.Start(m.t, append(m.env, sendingPaused)...)
+	email := stepVia("email", "1s", "")
+
+	m.asUser("push", "/push/subscriptions", m.browser.Subscription)
+	m.call("POST", "/users/mobile/devices", fmt.Sprintf(`{"app":"shop","token":%q}`, m.expo.Token("mobile")))
+	m.call("PATCH", "/users/custom/preferences", `{"linked":{"sms":{}}}`)
+	m.setQuiet(true)
+
+	for range 2 {
+		m.publish("digest", stepVia("email", "1s", `,"digest":"2s"`), "")
+		m.publish("webhookdigest", stepVia("webhook", "1s", `,"digest":"2s"`), "")
+		m.publish("group", email, `,"group":{"key":"likes"}`)
+		m.publish("series", email, `,"collapseKey":"alert"`)
+	}
+
+	for _, user := range []string{"single", "quiet", "read", "recalled", "unsent"} {
+		m.publish(user, email, "")
+	}
+
+	for _, user := range []string{"readlater", "recalledlater", "later"} {
+		m.publish(user, stepVia("email", "1h", ""), "")
+	}
+
+	m.publish("left", email, `,"workspace":"acme"`)
+	m.publish("discarded", email, `,"kind":"flood"`)
+	m.publish("steps", "["+stepVia("webhook", "1s", "")+","+stepVia("email", "1h", "")+"]", "")
+	m.publish("push", stepVia("webpush", "1s", ""), "")
+	m.publish("mobile", stepVia("mobile", "1s", ""), "")
+	m.publish("custom", stepVia("sms", "1s", ""), "")
+	m.publish("webhook", stepVia("webhook", "1s", ""), "")
+	m.publish("resent", stepVia("webhook", "1h", ""), "")
+	m.call("POST", m.path("resent")+"/resend", `{"via":["email"]}`)
+	m.asUser("clicker", "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, m.g.Publish("clicker", `{}`).ID))
+
+	// The recall of a group's first event leaves the second without a queue entry of its own.
+	m.publish("regrouped", stepVia("email", "1h", ""), `,"group":{"key":"likes"}`)
+	first := m.path("regrouped")
+	m.publish("regrouped", stepVia("email", "1h", ""), `,"group":{"key":"likes"}`)
+	m.call("DELETE", first, "")
+
+	m.call("POST", "/topics/news/members", `{"add":["single"]}`)
+	m.schedule("canceled", `"userId":"single","delay":"1h"`)
+	m.schedule("moved", `"userId":"single","delay":"1h","scheduleKey":"meeting"`)
+	m.schedule("kept", `"userId":"single","delay":"1h"`)
+	m.schedule("canceled broadcast", `"topics":["news"],"delay":"1h"`)
+	m.schedule("kept broadcast", `"topics":["news"],"delay":"1h"`)
+
+	for _, user := range []string{"digest", "webhookdigest", "webhook"} {
+		await.True(m.t, user+" waits for its turn", func() bool {
+			timeline := m.call("GET", "/users/"+user+"/timeline", "")
+			return !strings.Contains(timeline, `"reason":"digest"`) && !strings.Contains(timeline, `"reason":"planned"`)
+		})
+	}
+}
+
+// moveOn sends or cancels most of what fill has left, and stops the gateway.
+func (m *mailroom) moveOn() {
+	for _, user := range []string{"read", "readlater"} {
+		m.asUser(user, "/inbox/read", fmt.Sprintf(`{"upTo":%d}`, m.ids[user]))
+	}
+
+	m.call("DELETE", m.path("recalled"), "")
+	m.call("DELETE", m.path("recalledlater"), "")
+	m.call("DELETE", m.path("regrouped"), "")
+	m.call("DELETE", "/users/left/workspaces/acme", "")
+	m.call("POST", "/sending/discard", `{"workspace":null,"kind":"flood"}`)
+	m.call("DELETE", "/scheduled/"+m.deferred["canceled"], "")
+	m.call("DELETE", "/broadcasts/"+m.deferred["canceled broadcast"], "")
+	m.schedule("moved again", `"userId":"single","delay":"2h","scheduleKey":"meeting"`)
+	m.g.Stop()
+
+	m.mail.Apply(mailtest.Rule{Verb: "RCPT", Reply: "451 4.2.0 try again later"}, "unsent")
+	m.g = gatewaytest.Start(m.t, m.env...)
+	m.setQuiet(false)
+	m.awaitMore(nil, append(slices.Clone(sentSince), "click")...)
+	m.g.Stop()
+	m.mail.Apply(mailtest.Rule{}, "")
+}
+
+// Each digest and the group have two notifications, and "regrouped" has one.
+var stoppedMessages = len(sentSince) + len(canceledSince) + 4
+
+func (m *mailroom) expectReport(report string, messages, scheduled int) {
+	m.t.Helper()
+
+	expectWords(m.t, report, fmt.Sprintf(" %d messages ", messages), fmt.Sprintf(" %d scheduled notifications ", scheduled), " 0 exceed ")
+}
+
+// expectNothingTwice starts a gateway on the repaired data, and resumes sending.
+func (m *mailroom) expectNothingTwice() {
+	t := m.t
+	want := m.received()
+	m.g = gatewaytest.Start(t, m.env...)
+
+	var page struct {
+		Failures []struct {
+			UserID, Channel string
+			Notification    int64
+		}
+	}
+	check(t, json.Unmarshal([]byte(m.call("GET", "/failures?limit=100", "")), &page))
+	if len(page.Failures) != stoppedMessages {
+		t.Errorf("%d failures are listed, want %d: %v", len(page.Failures), stoppedMessages, page)
+	}
+
+	for user, state := range map[string]string{"single": "failed", "recalledlater": "failed", "webhook": "failed", "later": "pending"} {
+		timeline := m.call("GET", "/users/"+user+"/timeline", "")
+		if !strings.Contains(timeline, `"state":"`+state) || strings.Contains(timeline, "exhausted") {
+			t.Errorf("the message of %s is not %s: %s", user, state, timeline)
+		}
+	}
+
+	left := m.call("GET", "/users/single/scheduled", "") + m.call("GET", "/broadcasts", "")
+	for title, id := range m.deferred {
+		if strings.Contains(left, id) != strings.HasPrefix(title, "kept") {
+			t.Errorf("%q is wrong among what is scheduled: %s", title, left)
+		}
+	}
+
+	m.call("POST", "/sending/resume", "")
+	m.setQuiet(true) // a change wakes the postponed message
+	m.setQuiet(false)
+	m.publish("last", "["+stepVia("webhook", "2s", "")+","+stepVia("email", "3s", "")+"]", "")
+	m.awaitMore(map[string]int{"last": 1}, "last", "unsent")
+
+	want["last"] = 2
+	want["unsent"] = 1
+	if got := m.received(); !maps.Equal(got, want) {
+		t.Errorf("the users have received\n%v, want\n%v", got, want)
+	}
+
+	// A group is resent under its newest event, which is listed too.
+	for _, f := range page.Failures {
+		m.g.Backend("POST", fmt.Sprintf("/users/%s/notifications/%d/resend", f.UserID, f.Notification), `{"via":["`+f.Channel+`"]}`)
+	}
+	m.awaitMore(want, slices.Concat(sentSince, canceledSince)...)
+}
+
+func TestIntegrationThePrintedRepairSendsNothingTwice(t *testing.T) {
+	t.Parallel()
+
+	m, more := newMailroom(t)
+	m.env = slices.Clip(settings(t, t.TempDir(), "redis-server", more...))
+	file := filepath.Join(t.TempDir(), "herald.rdb")
+
+	m.fill()
+	command(t, m.env, 0, "Backed up", "backup", file)
+	m.moveOn()
+
+	repair := step(t, command(t, m.env, 0, "Sending is paused", "restore", file), printedRepair)
+	dryRun := shell(t, nil, repair+" --dry-run")
+	m.expectReport(dryRun, stoppedMessages, 3)
+	expectWords(t, dryRun, m.deferred["moved again"], " 1 other webhook ")
+
+	m.expectReport(shell(t, nil, repair+" --keep-scheduled"), stoppedMessages, 0)
+	m.expectReport(shell(t, nil, repair), 0, 3)
+	m.expectReport(shell(t, nil, repair), 0, 0)
+	m.expectNothingTwice()
+
+	// A late repair leaves alone what was published or resent since the restore.
+	m.call("POST", "/sending/pause", "")
+	m.publish("single", stepVia("email", "1s", ""), "")
+	m.call("POST", m.path("recalled")+"/resend", `{"via":["email"]}`)
+	m.schedule("new", `"userId":"single","delay":"1h"`)
+	m.schedule("new broadcast", `"topics":["news"],"delay":"1h"`)
+	m.expectReport(shell(t, nil, repair), 0, 0)
+}
+
+func TestIntegrationARepairOnAClusterSendsNothingTwice(t *testing.T) {
+	t.Parallel()
+
+	m, more := newMailroom(t)
+	cluster := redistest.StartCluster(t, 3, false)
+	m.env = slices.Clip(gatewaytest.Settings(cluster.URL(), append(more, "HERALD_ROUTING=user")...))
+	export := filepath.Join(t.TempDir(), "export.jsonl")
+
+	m.fill()
+	m.g.Stop()
+	restore := snapshotKeys(t, cluster)
+	m.g = gatewaytest.Start(t, append(m.env, sendingPaused)...)
+	m.moveOn()
+	command(t, m.env, 0, "Exported", "export", "--repair", export)
+	restore()
+
+	m.expectReport(command(t, m.env, 0, "", "import", "--repair", export), stoppedMessages, 3)
+	m.expectNothingTwice()
+}
+
+// reminders is a deployment on a Redis of its own.
+type reminders struct {
+	t     *testing.T
+	redis *redistest.Server
+	env   []string
+}
+
+func startReminders(t *testing.T, args ...string) *reminders {
+	server := redistest.StartAlone(t, args...)
+
+	return &reminders{t, server, gatewaytest.Settings(server.URL(), "HERALD_SMTP_URL=smtp://"+redistest.FreeAddr(t),
+		"HERALD_EMAIL_FROM=notify@example.com", "HERALD_PUBLIC_URL=http://127.0.0.1:1")}
+}
+
+// run sends requests such as "PUT /path {}" to a gateway, which it then stops.
+func (r *reminders) run(requests ...string) {
+	g := gatewaytest.Start(r.t, r.env...)
+	for _, request := range requests {
+		parts := strings.SplitN(request+" ", " ", 3)
+		backend(r.t, g, parts[0], parts[1], strings.TrimSpace(parts[2]))
+	}
+	g.Stop()
+}
+
+// snapshot returns another Redis with the same data.
+func (r *reminders) snapshot() *reminders {
+	dir := r.t.TempDir()
+	check(r.t, r.redis.Client().Save(r.t.Context()).Err())
+	check(r.t, os.Rename(filepath.Join(r.redis.Dir(), "dump.rdb"), filepath.Join(dir, "dump.rdb")))
+
+	return startReminders(r.t, "--dir", dir, "--dbfilename", "dump.rdb")
+}
+
+func (r *reminders) export() string {
+	file := filepath.Join(r.t.TempDir(), "newer.jsonl")
+	command(r.t, r.env, 0, "Exported", "export", "--repair", file)
+
+	return file
+}
+
+func (r *reminders) writes() string {
+	return r.redis.Client().InfoMap(r.t.Context(), "persistence").Item("Persistence", "rdb_changes_since_last_save")
+}
+
+func TestIntegrationOnlyDescendingDataStopsMessagesOnYourOwnRedis(t *testing.T) {
+	t.Parallel()
+
+	const (
+		contact  = `PUT /users/ana/contact {"email":"ana@example.com"}`
+		greeting = `POST /notify {"userId":"bo","message":{}}`
+		reminder = `POST /notify {"userId":"ana","message":{},"delay":"1h","scheduleKey":"meeting"}`
+		cancel   = `DELETE /users/ana/scheduled?scheduleKey=meeting`
+	)
+
+	users := numbered(501, `"u#"`, ",")
+
+	original := startReminders(t)
+	original.run(contact, greeting, `POST /notify {"userIds":[`+users+`],"message":{}}`)
+	older := original.snapshot()
+
+	many := `POST /notify {"userIds":[` + users + `],"about":"post:1","message":{},"fallback":` + stepVia("email", "1h", "") + `}`
+	original.run(reminder, greeting, many, many)
+	restored := original.snapshot()
+	later := original.snapshot()
+	original.run(cancel, "DELETE /notifications?about=post:1")
+	newer := original.export()
+
+	// A file of release 0.14.0 has no list of what is pending.
+	earlierFormat := regexp.MustCompile(`(?m)^\{"type":"pending.*\n|,"records":\d+|,"newest":\d+`).ReplaceAll(bytesOf(t, newer), nil)
+	command(t, restored.env, 0, "does not list", "import", "--repair", "--dry-run", writeTemp(t, string(earlierFormat)))
+
+	before := restored.writes()
+	dryRun := command(t, restored.env, 0, "", "import", "--repair", "--dry-run", newer)
+	if restored.writes() != before || before == "" {
+		t.Error("the dry run has changed the data")
+	}
+
+	for _, report := range []string{dryRun, command(t, restored.env, 0, "", "import", "--repair", newer)} {
+		expectWords(t, report, " 1002 messages ", " 2 exceed ", " 1 scheduled notification ")
+	}
+
+	// Here the replaced data has gone back to before the backup.
+	expectWords(t, command(t, later.env, 0, "does not descend", "import", "--repair", older.export()), "no pending message")
+	if later.redis.Client().Exists(t.Context(), "user:{ana}:scheduled").Val() != 1 {
+		t.Error("older data has dropped a scheduled notification")
+	}
+
+	// Here it was emptied, and the backend has stored the contacts again.
+	emptied := startReminders(t)
+	emptied.run(contact, reminder)
+	backup := emptied.snapshot()
+	check(t, emptied.redis.Client().FlushAll(t.Context()).Err())
+	emptied.run(contact)
+	command(t, backup.env, 1, "was emptied", "import", "--repair", emptied.export())
+}
+
+func TestIntegrationOnlyCompleteDescendingDataStopsMessagesInADirectory(t *testing.T) {
+	t.Parallel()
+
+	for want, harm := range map[string]func(t *testing.T, dir string, env []string, earlier string){
+		"incomplete": func(t *testing.T, dir string, _ []string, _ string) {
+			log := dataFile(t, dir, ".incr.aof")
+			check(t, os.Truncate(log, int64(len(bytesOf(t, log))-1)))
+		},
+		"does not descend": func(t *testing.T, _ string, env []string, earlier string) {
+			command(t, env, 0, "Restored", "restore", "--resume", earlier)
+			gatewaytest.Start(t, env...).Stop()
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			dir, files := t.TempDir(), t.TempDir()
+			env := settings(t, dir, "redis-server")
+			earlier, file := filepath.Join(files, "earlier.rdb"), filepath.Join(files, "herald.rdb")
+
+			g := gatewaytest.Start(t, env...)
+			g.Publish("ana", `{}`)
+			command(t, env, 0, "Backed up", "backup", earlier)
+			backend(t, g, "POST", "/notify", `{"userId":"ana","message":{},"delay":"1h","scheduleKey":"meeting"}`)
+			command(t, env, 0, "Backed up", "backup", file)
+			backend(t, g, "DELETE", "/users/ana/scheduled?scheduleKey=meeting", "")
+			g.Stop()
+			harm(t, dir, env, earlier)
+
+			// The operator adds the flags, although the printed line lacks them.
+			printed := step(t, command(t, env, 0, "Restored", "restore", file), printedRepair)
+			forced := strings.NewReplacer(" export ", " export --repair ", " import ", " import --repair ").Replace(printed)
+			expectWords(t, shell(t, nil, forced), want, "no pending message")
+
+			if scheduled := backend(t, gatewaytest.Start(t, env...), "GET", "/users/ana/scheduled", ""); !strings.Contains(scheduled, "meeting") {
+				t.Errorf("the scheduled notification is gone: %s", scheduled)
+			}
+		})
+	}
+}
