@@ -229,7 +229,7 @@ var stoppedMessages = len(sentSince) + len(canceledSince) + 4
 func (m *mailroom) expectReport(report string, messages, scheduled int) {
 	m.t.Helper()
 
-	expectWords(m.t, report, fmt.Sprintf(" %d messages ", messages), fmt.Sprintf(" %d scheduled notifications ", scheduled), " 0 exceed ")
+	expectWords(m.t, report, fmt.Sprintf(" %d messages ", messages), fmt.Sprintf(" %d scheduled notification", scheduled), " 0 exceed ")
 }
 
 // expectNothingTwice starts a gateway on the repaired data, and resumes sending.
@@ -414,7 +414,7 @@ func TestIntegrationOnlyDescendingDataStopsMessagesOnYourOwnRedis(t *testing.T) 
 	}
 
 	// Here the replaced data has gone back to before the backup.
-	expectWords(t, command(t, later.env, 0, "does not descend", "import", "--repair", older.export()), "no pending message")
+	expectWords(t, command(t, later.env, 1, "does not descend", "import", "--repair", older.export()), "nothing was changed")
 	if later.redis.Client().Exists(t.Context(), "user:{ana}:scheduled").Val() != 1 {
 		t.Error("older data has dropped a scheduled notification")
 	}
@@ -464,5 +464,122 @@ func TestIntegrationOnlyCompleteDescendingDataStopsMessagesInADirectory(t *testi
 				t.Errorf("the scheduled notification is gone: %s", scheduled)
 			}
 		})
+	}
+}
+
+// takeSnapshot returns a function that restarts a server with the data that it has now.
+func takeSnapshot(t *testing.T, server *redistest.Server) (restore func()) {
+	check(t, server.Client().Save(t.Context()).Err())
+	file := filepath.Join(server.Dir(), "dump.rdb")
+	snapshot := bytesOf(t, file)
+
+	return func() {
+		server.Kill()
+		check(t, os.WriteFile(file, snapshot, 0o600))
+		server.Restart()
+	}
+}
+
+func TestIntegrationARepairOfADayOldSnapshot(t *testing.T) {
+	t.Parallel()
+
+	m, more := newMailroom(t)
+	server, clock := redistest.StartWithClock(t)
+	m.env = gatewaytest.Settings(server.URL(), more...)
+	m.g = gatewaytest.Start(t, m.env...)
+	export := filepath.Join(t.TempDir(), "newer.jsonl")
+
+	failing := pushtest.Start(t).Subscribe()
+	failing.Answer(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	m.asUser("push", "/push/subscriptions", m.browser.Subscription)
+	m.asUser("push", "/push/subscriptions", failing.Subscription)
+	m.mail.Apply(mailtest.Rule{Verb: "RCPT", Reply: "451 4.2.0 try again later"}, "retried")
+	m.call("PATCH", "/users/daily/preferences", `{"emailSchedule":{"*":"daily"}}`)
+	m.call("PATCH", "/users/paused/preferences", fmt.Sprintf(`{"pausedUntil":%q}`, time.Now().Add(time.Hour).Format(time.RFC3339)))
+
+	for _, user := range []string{"daily", "paused", "retried"} {
+		m.publish(user, stepVia("email", "1s", ""), "")
+	}
+
+	m.publish("push", stepVia("webpush", "1h", ""), "")
+	m.publish("recalled", stepVia("email", "30h", ""), "")
+	m.publish("tomorrow", stepVia("email", "31h", ""), `,"group":{"key":"likes"}`)
+	recalledEvent := m.path("tomorrow")
+	m.publish("tomorrow", stepVia("email", "31h", ""), `,"group":{"key":"likes"}`)
+	m.call("PUT", "/users/reminded/contact", `{"email":"reminded@example.com"}`)
+	m.schedule("for-reminded", `"userId":"reminded","delay":"1h","fallback":`+stepVia("email", "1s", ""))
+
+	for user, reason := range map[string]string{"daily": "digest", "paused": "user_paused", "retried": "retrying"} {
+		await.True(t, user+" waits", func() bool { return strings.Contains(m.call("GET", "/users/"+user+"/timeline", ""), `"reason":"`+reason) })
+	}
+
+	restore := takeSnapshot(t, server)
+	m.call("DELETE", m.path("recalled"), "")
+	m.call("DELETE", recalledEvent, "")
+	m.mail.Apply(mailtest.Rule{}, "")
+
+	// A gateway that starts looks at all queues.
+	restartAt := func(ahead time.Duration) {
+		m.g.Stop()
+		clock.Set(ahead)
+		m.g = gatewaytest.Start(t, m.env...)
+	}
+
+	restartAt(25 * time.Hour)
+	m.awaitMore(nil, "daily", "paused", "retried", "reminded", "push")
+	m.g.Stop()
+	command(t, m.env, 0, "Exported", "export", "--repair", export)
+	restore()
+	m.expectReport(command(t, m.env, 0, "", "import", "--repair", export), 6, 1)
+
+	want := m.received()
+	m.g = gatewaytest.Start(t, m.env...)
+	m.call("POST", "/sending/resume", "")
+	restartAt(32 * time.Hour)
+	m.publish("last", stepVia("email", "2s", ""), "")
+	m.awaitMore(nil, "tomorrow", "last")
+
+	want["tomorrow"] = 1
+	want["last"] = 1
+	if got := m.received(); !maps.Equal(got, want) {
+		t.Errorf("the users have received\n%v, want\n%v", got, want)
+	}
+}
+
+func TestIntegrationARepairEndsAHalfSentBroadcast(t *testing.T) {
+	t.Parallel()
+
+	r := startReminders(t)
+	g := gatewaytest.Start(t, r.env...)
+	for _, name := range []string{`"a#"`, `"b#"`} {
+		backend(t, g, "POST", "/topics/news/members", `{"add":[`+numbered(1000, name, ",")+`]}`)
+	}
+
+	// Jobs pause at 90% of the memory, so this leaves room for only some of the copies.
+	redistest.SetMaxMemory(t, r.redis.Client(), (redistest.StoredBytes(t, r.redis.Client())+2000*4200+1_200_000)/9*10)
+	response := backend(t, g, "POST", "/notify", `{"topics":["news"],"message":"`+strings.Repeat("x", 4000)+`"}`)
+	path := "/broadcasts/" + step(t, response, `"broadcast":"(\w+)"`)
+	awaitState := func(state string) string {
+		await.True(t, "the broadcast is "+state, func() bool { return strings.Contains(backend(t, g, "GET", path, ""), `"state":"`+state) })
+
+		return backend(t, g, "GET", path, "")
+	}
+
+	awaitState("paused")
+	restored := r.snapshot()
+	check(t, r.redis.Client().ConfigSet(t.Context(), "maxmemory", "0").Err())
+	awaitState("done")
+	g.Stop()
+	command(t, restored.env, 0, " 1 unfinished broadcast", "import", "--repair", r.export())
+
+	g = gatewaytest.Start(t, restored.env...)
+	if status := awaitState("done"); strings.Contains(status, `"delivered":2000`) || strings.Contains(status, `"delivered":0`) {
+		t.Errorf("the broadcast is %s", status)
+	}
+
+	backend(t, g, "POST", "/notify", `{"topics":["news"],"message":"next"}`)
+	await.True(t, "the topic gets its next broadcast", func() bool { return strings.Contains(backend(t, g, "GET", "/users/b999/inbox", ""), "next") })
+	if inbox := backend(t, g, "GET", "/users/a0/inbox", ""); !strings.Contains(inbox, "xxx") {
+		t.Errorf("a member has lost the copy: %s", inbox)
 	}
 }

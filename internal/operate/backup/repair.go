@@ -37,8 +37,6 @@ type Repair struct {
 	stale  []string        // keys that the file lacks
 	paused bool            // by a restore
 
-	listsPending bool // the file has a pendingEnd
-
 	pending map[unsent.Name]string // of the file, with their progress
 	origins map[string]string      // the file's keys of membership.OriginFamily, with their values
 
@@ -47,7 +45,9 @@ type Repair struct {
 }
 
 var errUnrelated = errors.New("it would erase most users, or most of a shard's, so the file is probably incomplete, or not from the data " +
-	"that the restore has replaced: import it without --repair, which removes nothing")
+	"that the restore has replaced: " + importPlainly)
+
+const importPlainly = "import it without --repair, which removes nothing"
 
 // minShardUsers is how many users a Cluster's shard needs before the erasure of most of them looks like a loss of data.
 const minShardUsers = 5
@@ -124,6 +124,7 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 	users := map[string]bool{}
 	kept, erased := map[string]int{}, map[string]int{} // by shard; erased also counts those who may have been
 	allErased := 0
+	outdated := "" // a user whose newest notification in the backup is newer than the file's
 	var origins []string
 	err = janitor.Scan(ctx, b.rdb, b.o.Keys.Key("*"), janitor.Options{Budget: b.o.Budget, Pause: time.Microsecond}, func(keys []string) error {
 		found, err := b.newUsers(ctx, keys, users)
@@ -144,9 +145,8 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 			if isNew || (exists && !cameBack) {
 				kept[shard]++
 
-				isBehind := exists && u.oldest != 0 && record.Newest < u.newest && (u.newest <= since || !started)
-				if isBehind && !descends && r.Doubt == "" {
-					r.Doubt = fmt.Sprintf("the replaced data does not descend from the backup, because it lacks the newest notification of the user %q", u.userID)
+				if exists && u.oldest != 0 && record.Newest < u.newest && (u.newest <= since || !started) {
+					outdated = u.userID
 				}
 
 				continue
@@ -184,6 +184,14 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 		}
 	}
 
+	if r.Doubt != "" { // the file has no evidence, or the operator has overruled the marks
+		return nil
+	}
+
+	if outdated != "" {
+		return fmt.Errorf("the file does not descend from the backup, because it lacks the newest notification of the user %q: %s", outdated, importPlainly)
+	}
+
 	return r.checkOrigins(ctx, origins)
 }
 
@@ -195,10 +203,9 @@ func (r *Repair) checkOrigins(ctx context.Context, keys []string) error {
 			return redisx.Unavailable("read the origin of the data", err)
 		}
 
-		// Release 0.14.0 exports no origins, and a node that starts after the restore may add one.
-		if r.listsPending && origin != r.origins[key] && keyschema.Number(origin) < r.exportedAt {
-			return errors.New("the file is from another deployment, or from a Redis that was emptied after the backup: " +
-				"import it without --repair, which removes nothing")
+		// A node that starts after the restore adds an origin if the backup has none.
+		if origin != r.origins[key] && keyschema.Number(origin) < r.exportedAt {
+			return errors.New("the file is from another deployment, or from a Redis that was emptied after the backup: " + importPlainly)
 		}
 	}
 
@@ -233,7 +240,6 @@ func (r *Repair) readFile(mark string) (users map[string]userRecord, hasMark boo
 		case pendingRecord:
 			r.pending[record.Name] = record.Progress
 		case pendingEnd:
-			r.listsPending = true
 			r.Doubt = ""
 		case keyRecord:
 			if copiedFamily(record.Key, "") == membership.OriginFamily {

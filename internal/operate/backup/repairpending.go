@@ -107,7 +107,7 @@ func (r *Repair) PlanStops(ctx context.Context, list Lister, keepScheduled bool)
 	})
 
 	// A gateway may have sent what is missing now.
-	if !r.Started {
+	if !r.Started || r.paused {
 		stops.Lost = slices.SortedFunc(maps.Keys(lost), func(a, b unsent.Name) int {
 			return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.UserID, b.UserID), cmp.Compare(a.ID, b.ID))
 		})
