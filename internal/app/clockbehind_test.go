@@ -10,7 +10,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/redis/keyschema"
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
@@ -68,6 +70,13 @@ func (s *clockSite) awaitBroadcast(id string) {
 
 // writeEverything makes each kind of write. Messages that should stay in ana's inbox contain the round's name.
 func (s *clockSite) writeEverything(round string) {
+	stopped := sendcontrol.Stopped{Store: sendcontrol.New(s.rdb, redisx.Keyspace{}, time.Minute, nil)}
+
+	unstopped := stopped.Add(s.t.Context(), "ana", "email/1", 30*keyschema.Day) // only a repair writes this key
+	if unstopped != nil {
+		s.t.Fatal(unstopped)
+	}
+
 	t, g := s.t, s.g
 	ctx := t.Context()
 	lines := s.rdb.LLen(ctx, "user:{ana}:journal").Val()
