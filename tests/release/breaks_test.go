@@ -33,6 +33,7 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: `Replace your "who am I" route`},
 	{release: "0.14.0", step: "Stop expecting a `Topic` on every Web Push", excuses: ` > push message > headers > Topic is missing`},
 	{release: "0.14.0", step: "Turn on the append-only file for new deployments"},
+	{release: "0.14.0", step: "Keep scheduled notifications in a repair"},
 	{release: "0.14.0", step: "Expect a pause and a discard to cover webhook fallbacks"},
 	{release: "0.14.0", step: "Leave room in Redis for fetched preferences"},
 	{release: "0.14.0", step: "Resubscribe users instead of patching `email`"},

@@ -62,6 +62,8 @@ type State struct {
 
 	version  string
 	discards map[Selector][]Discard
+
+	stoppedUpTo notify.ID // see stopped.go
 }
 
 // restoredPause precedes State.RestoredAt in the field "paused".
@@ -72,6 +74,7 @@ func (s *State) Restored() bool { return s.RestoredAt != 0 }
 
 func parseState(fields map[string]string) *State {
 	s := &State{Paused: fields["paused"] != "", version: fields["version"], discards: map[Selector][]Discard{}}
+	s.stoppedUpTo, _ = notify.ParseID(fields[stoppedField]) // 0 without a repair
 
 	if at, ok := strings.CutPrefix(fields["paused"], restoredPause); ok {
 		s.RestoredAt, _ = strconv.ParseInt(at, 10, 64) // otherwise it is an ordinary pause
