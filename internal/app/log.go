@@ -44,6 +44,7 @@ func (*logSettings) Module(g *Gateway) (module.Module, error) {
 		Admit:        g.limits.publishes.Lua(),
 		Keys:         g.keys,
 		States:       g.shared,
+		Sentinels:    g.connector.SentinelReports,
 		SyncedWrites: g.alone(), StoredFallback: g.flows.Count,
 		LogLength: g.retention().Length, LogRetention: g.retention().Duration, IdempotencyTTL: cfg.IdempotencyTTL, Budget: g.budget, Log: g.log,
 		WaitReplicas: cfg.ReplicaCount(), WaitTimeout: cfg.WaitTimeout, Node: g.node, Routing: pubsub.Routing(cfg.Routing),

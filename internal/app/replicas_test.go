@@ -7,6 +7,7 @@ import (
 
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
+	"herald/internal/testing/faultproxy"
 	"herald/internal/testing/redistest"
 )
 
@@ -84,6 +85,87 @@ func TestWritesSucceedAndAreReportedAsUnprotectedWhileTheReplicaIsDown(t *testin
 	await.True(t, "the dashboard reports it", func() bool {
 		return strings.Contains(adminStats(t, g), `"title":"Writes are unprotected"`)
 	})
+}
+
+func TestIntegrationHealthExplainsWhyWritesWaitForTheSentinels(t *testing.T) {
+	t.Parallel()
+	s := redistest.StartSentinels(t, 1)
+	g := apptest.Start(t, "REDIS_URL="+s.URL(), "HERALD_WAIT_TIMEOUT=250ms")
+	await.True(t, "writes are protected", func() bool { return writesOf(t, g).Writes == "protected" })
+
+	s.Watchers[1].Kill()
+	s.Watchers[2].Kill()
+	s.Replicas[0].Kill()
+	await.True(t, "the node misses the replica", func() bool { return writesOf(t, g).Writes != "protected" })
+
+	got := writesOf(t, g)
+	if got.Status != "ok" || got.Writes != "blocked" || !strings.Contains(got.WritesCause, "Sentinels") || !strings.Contains(got.WritesCause, "HERALD_WAIT_REPLICAS=0") {
+		t.Fatalf("/health has %+v", got)
+	}
+	for name, r := range replicatedWrites {
+		if a := g.Backend(r.method, r.path, r.body); a.Status != http.StatusServiceUnavailable {
+			t.Errorf("%s: %d %s", name, a.Status, a.Body)
+		}
+	}
+	await.True(t, "the dashboard reports it", func() bool {
+		return strings.Contains(adminStats(t, g), `"title":"Writes are blocked"`)
+	})
+
+	publish := replicatedWrites["publish"]
+	unwaiting := apptest.Start(t, "REDIS_URL="+s.URL(), "HERALD_WAIT_REPLICAS=0")
+	if a := unwaiting.Backend(publish.method, publish.path, publish.body); a.Status != http.StatusOK {
+		t.Errorf("with HERALD_WAIT_REPLICAS=0: %d %s", a.Status, a.Body)
+	}
+
+	s.Watchers[1].Restart()
+	await.True(t, "two Sentinels of three end the waiting", func() bool { return writesOf(t, g).Writes == "unprotected" })
+
+	// The second node stands for one that a rolling update starts.
+	for _, node := range []*apptest.Gateway{g, apptest.Start(t, "REDIS_URL="+s.URL(), "HERALD_WAIT_TIMEOUT=250ms")} {
+		if a := node.Backend(publish.method, publish.path, publish.body); a.Status != http.StatusOK {
+			t.Errorf("with two Sentinels: %d %s", a.Status, a.Body)
+		}
+	}
+}
+
+func TestIntegrationWritesAreUnprotectedIfReplicaPrioritiesDiffer(t *testing.T) {
+	t.Parallel()
+	s := redistest.StartSentinels(t, 2)
+	g := apptest.Start(t, "REDIS_URL="+s.URL(), "HERALD_WAIT_TIMEOUT=250ms")
+	await.True(t, "writes are protected", func() bool { return writesOf(t, g).Writes == "protected" })
+
+	s.Replicas[0].Client().ConfigSet(t.Context(), "replica-priority", "0")
+	s.Watchers[0].Client().Do(t.Context(), "sentinel", "debug", "info-period", 500) // instead of ten seconds, since Redis 7
+
+	await.True(t, "/health names the cause", func() bool { return strings.Contains(writesOf(t, g).WritesCause, "replica-priority") })
+	if got := writesOf(t, g); got.Writes != "unprotected" {
+		t.Errorf("/health has %+v", got)
+	}
+
+	s.Replicas[0].Stop()
+	s.Replicas[1].Stop()
+	publish := replicatedWrites["publish"]
+	if a := g.Backend(publish.method, publish.path, publish.body); a.Status != http.StatusServiceUnavailable {
+		t.Errorf("a write has not waited: %d %s", a.Status, a.Body)
+	}
+}
+
+func TestWritesSucceedIfAProviderRejectsWaitInItsOwnWords(t *testing.T) {
+	t.Parallel()
+	primary, _ := redistest.StartReplicated(t, 1)
+	primary.Client().Do(t.Context(), "acl", "setuser", "default", "-wait")
+
+	provider := faultproxy.Start(t, primary.Addr)
+	provider.Rename("-NOPERM", "-ERR no")
+	g := apptest.Start(t, "REDIS_URL=redis://"+provider.Addr)
+
+	for name, r := range replicatedWrites {
+		if a := g.Backend(r.method, r.path, r.body); a.Status >= http.StatusMultipleChoices {
+			t.Errorf("%s: %d %s", name, a.Status, a.Body)
+		}
+	}
+
+	await.True(t, "/health names the cause", func() bool { return t.Failed() || writesOf(t, g).WritesCause == "Redis forbids WAIT" })
 }
 
 func TestWaitReplicasZeroNeverWaits(t *testing.T) {

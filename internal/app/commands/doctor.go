@@ -111,7 +111,7 @@ func rehearse(cfg *app.Config, c *redisx.Connector, rdb redis.UniversalClient) [
 		Keys: keys, Budget: cfg.DoctorTimeout(), Subscriber: c.Subscriber("herald-" + name), Routing: cfg.Routing,
 		Channels: append(channels, keys.Channel(sessions.RevokedChannel)),
 		Pattern:  keys.Channel("user:*:events"), Channel: keys.Channel("user:!" + name + ":events"), // as a node's canary
-		WaitReplicas: cfg.ReplicaCount(), WaitTimeout: cfg.WaitTimeout,
+		WaitReplicas: cfg.ReplicaCount(), WaitTimeout: cfg.WaitTimeout, Sentinels: c.SentinelReports,
 	})
 }
 

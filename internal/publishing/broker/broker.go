@@ -64,6 +64,8 @@ type Options struct {
 
 	Tracer *tracing.Tracer // of the scripts and deliveries of traced publishes; default: none is traced
 
+	Sentinels func(refresh bool) redisx.SentinelReports // see redisx.ReplicaOptions
+
 	Keys redisx.Keyspace     // names of the keys and channels
 	Turn func(shard int) int // this node's place among those that look for what has expired; default: always 0
 
@@ -134,7 +136,7 @@ func New(rdb redisx.Commands, o Options) *Broker {
 	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	b := &Broker{rdb: rdb, o: o, fallbacks: Fallbacks(o.Keys), keys: inbox.Keys{Keyspace: o.Keys}}
-	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys, Log: o.Log})
+	b.replicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: o.WaitReplicas, Timeout: o.WaitTimeout, Budget: o.Budget, Keys: o.Keys, Log: o.Log, Sentinels: o.Sentinels})
 	b.preferences = recipients.NewStore(rdb, o.Keys, o.Budget)
 	b.shards = redisx.NewShards(rdb, b.newShard)
 	b.bus = b.newBus()

@@ -29,6 +29,7 @@ type Rehearsal struct {
 
 	WaitReplicas int // as in redisx.ReplicaOptions.Count
 	WaitTimeout  time.Duration
+	Sentinels    func(refresh bool) redisx.SentinelReports // as in redisx.ReplicaOptions
 }
 
 // trial has each command that the gateway uses on keys, in an order in which all succeed (redisx.Try).
@@ -220,17 +221,20 @@ func (r Rehearsal) echo(ctx context.Context, rdb redisx.Commands, byPattern bool
 }
 
 // unprotectedAdvice is for a primary whose writes wait for no replica, although the deployment has replicas.
-const unprotectedAdvice = "check that each primary has a replica that keeps up, and that the user of REDIS_URL may run WAIT: until then, a failover can lose accepted writes"
+const unprotectedAdvice = "check that each primary has a replica that keeps up, that all replicas have the same replica-priority, and that the user of REDIS_URL may run WAIT: until then, a failover can lose accepted writes"
 
 // tryReplicas returns no finding if writes do not wait, because Redis has no replicas.
 func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) []Finding {
 	f := Finding{Name: "WAIT", Text: fmt.Sprintf("%s confirmed a write within %s", plural.Count(int64(max(r.WaitReplicas, 1)), "replica"), r.WaitTimeout)}
-	replicas := redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: r.WaitReplicas, Timeout: r.WaitTimeout, Budget: r.Budget, Keys: r.Keys})
+	replicas := redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: r.WaitReplicas, Timeout: r.WaitTimeout, Budget: r.Budget, Keys: r.Keys, Sentinels: r.Sentinels})
 
 	if r.WaitReplicas == redisx.AutoReplicas {
 		replicas.Probe(ctx)
 
 		protection, known := replicas.Protection()
+		if protection.Blocked {
+			return []Finding{{Name: f.Name, Level: Fail, Text: "writes are blocked: " + protection.Cause, Advice: redisx.BlockedAdvice}}
+		}
 		if protection.Unprotected > 0 {
 			return []Finding{{Name: f.Name, Level: Warn, Text: "writes are unprotected: " + protection.Cause, Advice: unprotectedAdvice}}
 		}
@@ -244,7 +248,7 @@ func (r Rehearsal) tryReplicas(ctx context.Context, rdb redisx.Commands) []Findi
 	if err := replicas.Await(ctx, redisx.AllSlots); err != nil {
 		f.Level, f.Text = Fail, err.Error()
 		f.Advice = "start the replicas that are missing, raise HERALD_WAIT_TIMEOUT, or lower HERALD_WAIT_REPLICAS: writes return 503 unconfirmed"
-		if redisx.Forbidden(err) {
+		if redisx.Forbidden(err) || errors.Is(err, redisx.ErrWaitForbidden) {
 			f.Advice = "allow WAIT for the user of REDIS_URL, or unset HERALD_WAIT_REPLICAS: writes return 503 unconfirmed" + keepACL
 		}
 	}

@@ -151,8 +151,14 @@ func (c *Connector) dial(ctx context.Context, network, addr string, subscribes b
 		delete(c.open, l)
 	})
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.open[l] = struct{}{}
+	c.mu.Unlock()
+
+	if c.primary != nil && c.SentinelReports(false).primary != addr { // it changed during the dial
+		_ = conn.Close()
+		return nil, net.ErrClosed
+	}
+
 	return conn, nil
 }
 

@@ -9,8 +9,10 @@ import (
 )
 
 const (
-	// failingLimit is how long confirmations may keep failing before writes stop waiting for them.
-	failingLimit = 10 * time.Second
+	// failingLimit is how long confirmations may fail, in one run or in total within failingWindow, before writes stop
+	// waiting for them.
+	failingLimit  = 10 * time.Second
+	failingWindow = time.Minute
 	// failureGap is the longest time between two failures that count as one run, whatever succeeds between them.
 	failureGap = 5 * time.Second
 	// recoveryTime is how long a replica that has stopped counting must go without a failure.
@@ -23,10 +25,12 @@ const (
 	causeFailing    = "no replica confirms writes within HERALD_WAIT_TIMEOUT"
 	causeRecovering = "a replica confirms writes again, and counts after a minute without a failure"
 	causeForbidden  = "Redis forbids WAIT"
+	causeUnequal    = "the replicas differ in replica-priority, so Sentinel may promote one that lacks confirmed writes"
 )
 
-// replicationInfo is a primary's reply to INFO replication. The zero value stands for a server that hides INFO.
+// replicationInfo is a primary's reply to INFO replication. If the server hides INFO, it is made from an empty reply.
 type replicationInfo struct {
+	addr    string           // under which the Sentinels know the server; "" without Sentinels
 	id      string           // changes when another server becomes the primary, and when the primary restarts
 	alone   bool             // no replica is connected
 	offsets map[string]int64 // how much each replica has confirmed, by address
@@ -37,9 +41,10 @@ var (
 	replicaLine   = regexp.MustCompile(`(?m)^slave\d+:ip=([^,]*,port=\d+),.*offset=(\d+)`)
 )
 
-func parseReplicationInfo(text string) replicationInfo {
+func parseReplicationInfo(addr, text string) replicationInfo {
 	info := replicationInfo{
-		id:      strings.Join(replicationID.FindAllString(text, -1), " "),
+		addr:    addr,
+		id:      addr + strings.Join(replicationID.FindAllString(text, -1), " "),
 		alone:   strings.Contains(text, "connected_slaves:0"),
 		offsets: map[string]int64{},
 	}
@@ -61,7 +66,12 @@ type replicaHealth struct {
 
 	firstFailure time.Time // of the current run
 	lastFailure  time.Time
+	failing      bool    // nothing was confirmed since lastFailure
+	stalls       []stall // within failingWindow
 }
+
+// stall is the time between two failures without a confirmation between them.
+type stall struct{ from, to time.Time }
 
 // observe notices a new primary, which starts without a record, and replicas that have disconnected.
 func (h *replicaHealth) observe(info replicationInfo, now time.Time) {
@@ -89,10 +99,19 @@ func (h *replicaHealth) stopCounting(cause string, now time.Time) {
 func (h *replicaHealth) failed(now time.Time) {
 	if now.Sub(h.lastFailure) > failureGap {
 		h.firstFailure = now
+	} else if h.failing {
+		h.stalls = append(h.stalls, stall{h.lastFailure, now})
 	}
 	h.lastFailure = now
+	h.failing = true
 
-	if !h.info.alone && (!h.counts || now.Sub(h.firstFailure) >= failingLimit) {
+	var total time.Duration
+	h.stalls = slices.DeleteFunc(h.stalls, func(s stall) bool { return now.Sub(s.from) > failingWindow })
+	for _, s := range h.stalls {
+		total += s.to.Sub(s.from)
+	}
+
+	if !h.info.alone && (!h.counts || max(total, now.Sub(h.firstFailure)) >= failingLimit) {
 		h.stopCounting(causeFailing, now)
 	}
 }
@@ -100,6 +119,8 @@ func (h *replicaHealth) failed(now time.Time) {
 // confirmed records that a replica has confirmed a write. WAIT does not say which one, so the offsets that were
 // observed afterwards must tell.
 func (h *replicaHealth) confirmed(now time.Time) {
+	h.failing = false
+
 	var highest int64
 	for _, offset := range h.info.offsets {
 		highest = max(highest, offset)
@@ -126,7 +147,7 @@ func (h *replicaHealth) confirmed(now time.Time) {
 	}
 
 	if !h.counts {
-		h.lastFailure = time.Time{} // earlier failures must not start a run
+		h.lastFailure, h.stalls = time.Time{}, nil // earlier failures must not add to later ones
 	}
 	h.counts = true
 	h.keepingUp = keepingUp

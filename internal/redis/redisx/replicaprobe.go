@@ -1,12 +1,15 @@
 package redisx
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"herald/internal/base/wakeup"
 )
 
 // This file finds out, for AutoReplicas, which primaries have a replica that keeps up.
@@ -15,6 +18,8 @@ const (
 	probeEvery = 2 * time.Second
 	// lookEvery replaces probeEvery until Redis shows a replica, so that an idle node stays cheap.
 	lookEvery = 5 * time.Second
+	// retryEvery replaces probeEvery while writes fail, so that the length of a stall is known.
+	retryEvery = 250 * time.Millisecond
 	// undecided is the value of Replication.required until a probe has judged the primary.
 	undecided = AutoReplicas
 )
@@ -24,21 +29,27 @@ type Protection struct {
 	Cause       string    // why the writes to some primary are unprotected; "" if there is no such primary
 	Unprotected int       // such primaries, unless this Redis has never shown a replica
 	Since       time.Time // when the primary of Cause became unprotected
+	Blocked     bool      // instead of being unprotected, writes fail until the Sentinels rule out a failover
 }
+
+// BlockedAdvice explains Protection.Blocked to operators.
+const BlockedAdvice = "writes get 503 until a majority of the Sentinels in REDIS_URL confirm that no failover is running; " +
+	"HERALD_WAIT_REPLICAS=0 ends the waiting, but a failover can then lose accepted writes"
 
 // Run probes each primary until ctx ends. Without Run, a primary is judged at its first write and by failures only.
 func (r *Replicas) Run(ctx context.Context) {
-	for r.o.Count == AutoReplicas {
+	for r.o.Count == AutoReplicas && ctx.Err() == nil {
 		r.Probe(ctx)
 
 		interval := probeEvery
 		if protection, _ := r.Protection(); protection.Cause != "" && protection.Unprotected == 0 {
 			interval = lookEvery
 		}
-
-		if !Sleep(ctx, interval) {
-			return
+		if slices.ContainsFunc(*r.primaries.Load(), (*Replication).Failing) {
+			interval = retryEvery
 		}
+
+		wakeup.Wait(ctx, interval, r.failure)
 	}
 }
 
@@ -74,11 +85,20 @@ func (r *Replicas) Protection() (protection Protection, known bool) {
 
 	for _, p := range *r.primaries.Load() {
 		p.mu.Lock()
-		health, since := p.health, p.changed
+		health, gate, since := p.health, p.gate, p.changed
 		p.mu.Unlock()
 
+		if gate.keepingUp < gate.counted && p.Failing() {
+			cause := health.cause
+			if health.counts {
+				cause = "one of the replicas has stopped confirming writes"
+			}
+
+			return Protection{Cause: cause, Unprotected: 1, Since: cmp.Or(gate.dropped, since), Blocked: true}, true
+		}
+
 		known = known || health.counts || health.cause != ""
-		if health.counts || health.cause == "" {
+		if gate.counted > 0 || health.cause == "" {
 			continue
 		}
 
@@ -89,8 +109,17 @@ func (r *Replicas) Protection() (protection Protection, known bool) {
 		}
 	}
 
+	if known && protection.Cause == "" && r.o.Sentinels(false).unequalReplicas() > max(r.o.Count, 1) {
+		protection = Protection{Cause: causeUnequal, Unprotected: 1, Since: r.started}
+	}
+
 	return protection, known
 }
+
+// Failing reports whether writes to this primary wait for replicas, and the latest confirmation has failed. While Run
+// is running, that ends soon after the replicas are back, even without a write. It is false unless ReplicaOptions.Count
+// is AutoReplicas.
+func (p *Replication) Failing() bool { return p.failing.Load() }
 
 func (p *Replication) recheck() {
 	if p.r.o.Count == AutoReplicas {
@@ -121,7 +150,7 @@ func (p *Replication) probe(ctx context.Context, always bool) {
 	// Writes must not go unprotected while a new primary is being probed, so only the outcome is recorded.
 	var wait *redis.Cmd
 	if !info.alone {
-		if wait = p.tryWait(ctx); wait == nil {
+		if wait = p.tryWait(ctx, info); wait == nil {
 			return
 		}
 		if info, err = p.readInfo(ctx); err != nil {
@@ -133,12 +162,17 @@ func (p *Replication) probe(ctx context.Context, always bool) {
 }
 
 // tryWait makes a write, and returns the WAIT that followed it. It returns nil if that says nothing about the replicas.
-func (p *Replication) tryWait(ctx context.Context) *redis.Cmd {
+func (p *Replication) tryWait(ctx context.Context, info replicationInfo) *redis.Cmd {
+	replicas := 1
+	if info.addr != "" {
+		replicas = max(len(info.offsets), 1) // replicaGate needs their number
+	}
+
 	write := confirmCommand(ctx, p.r.randomKey(ctx, Addr(p.server)))
-	wait := p.r.waitCommand(ctx, 1)
+	wait := p.r.waitCommand(ctx, replicas)
 	RoundTrip(ctx, p.server, []*redis.Cmd{write, wait})
 
-	if Forbidden(wait.Err()) || (write.Err() == nil && wait.Err() == nil) {
+	if write.Err() == nil && (wait.Err() == nil || forbidsWait(wait.Err())) {
 		return wait
 	}
 
@@ -147,16 +181,17 @@ func (p *Replication) tryWait(ctx context.Context) *redis.Cmd {
 
 // readInfo fails only if the server does not reply.
 func (p *Replication) readInfo(ctx context.Context) (replicationInfo, error) {
+	addr := p.r.o.Sentinels(false).primary
 	cmd := redis.NewCmd(ctx, "INFO", "replication")
 	err := p.server.Process(ctx, cmd)
 
-	if _, rejected := errors.AsType[redis.Error](err); rejected && !redis.HasErrorPrefix(err, "BUSY") {
-		return replicationInfo{}, nil
+	if IsReply(err) && !redis.HasErrorPrefix(err, "BUSY") {
+		return parseReplicationInfo(addr, ""), nil
 	}
 
 	text, err := cmd.Text()
 
-	return parseReplicationInfo(text), err
+	return parseReplicationInfo(addr, text), err
 }
 
 // record updates the judgment with the reply to a WAIT, which may be nil, and with the INFO that was read after it.
@@ -165,9 +200,10 @@ func (p *Replication) record(info replicationInfo, wait *redis.Cmd) {
 	defer p.mu.Unlock()
 
 	h, now := &p.health, p.r.now()
-	before := *h
+	counted, waited := h.counts, p.gate.counted > 0
 	h.observe(info, now)
 
+	var confirmed int
 	switch {
 	case wait == nil:
 	case wait.Err() != nil:
@@ -175,31 +211,43 @@ func (p *Replication) record(info replicationInfo, wait *redis.Cmd) {
 	case checkWait(wait, 1) != nil:
 		h.failed(now)
 	default:
+		confirmed, _ = wait.Int() // checkWait has read it
 		h.confirmed(now)
 	}
 
+	var keepingUp int
 	if h.counts {
+		keepingUp = cmp.Or(confirmed, p.gate.keepingUp, 1)
 		p.r.everCounted.Store(true)
-		p.required.Store(1)
-	} else {
-		p.required.Store(0)
 	}
 
-	if before.counts != h.counts || p.changed.IsZero() {
+	sentinels := p.r.o.Sentinels(keepingUp < p.gate.counted)
+	p.gate.update(info.addr, keepingUp, sentinels, now)
+	p.required.Store(int64(min(p.gate.counted, 1)))
+	p.failing.Store(confirmed < p.gate.required(sentinels, now.Add(-helloPeriod)))
+
+	waits := p.gate.counted > 0
+	if waits != waited || p.changed.IsZero() {
 		p.changed = now
 	}
 
-	if before.counts && !h.counts {
+	if waited && !waits && p.r.everCounted.Load() {
 		p.r.o.Log.Warn("writes are unprotected: a failover of Redis could lose them", "cause", h.cause, "primary", Addr(p.server))
-	} else if h.counts && !before.counts {
+	} else if h.counts && !counted {
 		p.r.o.Log.Info("writes wait for a Redis replica", "primary", Addr(p.server))
 	}
 }
 
-// excuses records a WAIT that has failed, and reports whether the write may succeed anyway, because the primary's
-// replica has just stopped counting. id is that of the primary before the write.
-func (p *Replication) excuses(ctx context.Context, wait *redis.Cmd, id string) bool {
-	if err := wait.Err(); err != nil && !Forbidden(err) {
+// excuses records a WAIT that has failed, and reports whether the write may succeed anyway, because it needs fewer
+// replicas by now. id is that of the primary before the write, and since is as for replicaGate.required.
+func (p *Replication) excuses(ctx context.Context, wait *redis.Cmd, id string, since time.Time) bool {
+	if forbidsWait(wait.Err()) { // unless Redis rejects all commands, as it does while it is loading
+		wait = p.tryWait(ctx, replicationInfo{})
+	} else if wait.Err() != nil {
+		wait = nil
+	}
+
+	if wait == nil {
 		p.recheck()
 		return false
 	}
@@ -211,8 +259,13 @@ func (p *Replication) excuses(ctx context.Context, wait *redis.Cmd, id string) b
 	}
 
 	p.record(info, wait)
+	wakeup.Send(p.r.failure)
 
-	return p.required.Load() == 0
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	confirmed, _ := wait.Int() // 0 if WAIT is forbidden
+
+	return p.gate.addr == info.addr && confirmed >= p.gate.required(p.r.o.Sentinels(false), since)
 }
 
 // randomKey returns a scratch key on the primary with an address. A fixed one would fail for as long as its slot moves.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -18,9 +19,21 @@ import (
 // failover may undo it. It always comes wrapped in ErrUnavailable.
 var ErrUnconfirmed = errors.New("not confirmed by the replicas")
 
+// ErrWaitForbidden comes with ErrUnconfirmed if Redis has rejected WAIT.
+var ErrWaitForbidden = errors.New(causeForbidden)
+
+// demoted matches the replies to WAIT of a server that has become a replica.
+var demoted = regexp.MustCompile(`^(UNBLOCKED|READONLY|MASTERDOWN|MOVED|REDIRECT)\b|cannot be used with (replica|slave)`)
+
+// forbidsWait reports whether an error of WAIT means that the server rejects that command. Each provider has its own
+// wording.
+func forbidsWait(err error) bool { return IsReply(err) && !demoted.MatchString(err.Error()) }
+
 // checkWait returns ErrUnconfirmed unless the reply to WAIT counts enough replicas.
 func checkWait(wait *redis.Cmd, wanted int) error {
 	switch n, err := wait.Int(); {
+	case forbidsWait(err):
+		return fmt.Errorf("%w: %w: %w", ErrUnconfirmed, ErrWaitForbidden, err)
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
 	case n < wanted:
@@ -42,13 +55,15 @@ type Replicas struct {
 	o       ReplicaOptions
 	servers *Shards[Replication]
 	now     func() time.Time
+	started time.Time
+	failure chan struct{} // wakes Run after a write was not confirmed
 
 	primaries   atomic.Pointer[[]*Replication] // of the last Probe; never nil
 	everCounted atomic.Bool                    // a replica of some primary has counted
 }
 
 // AutoReplicas is the ReplicaOptions.Count with which writes wait for one replica while their primary has one that
-// keeps up. replicaHealth has the rules.
+// keeps up. replicaHealth and replicaGate have the rules.
 const AutoReplicas = -1
 
 // ReplicaOptions configures Replicas.
@@ -58,6 +73,8 @@ type ReplicaOptions struct {
 	Budget  time.Duration // how long the round trip may take besides
 	Keys    Keyspace
 	Log     *slog.Logger // optional
+
+	Sentinels func(refresh bool) SentinelReports // Connector.SentinelReports; optional
 }
 
 // Replication is the part of Replicas for one primary.
@@ -68,11 +85,13 @@ type Replication struct {
 	probing chan struct{} // holds a token during a probe; never closed
 
 	confirmations Group[*confirmation]
-	required      atomic.Int64 // replicas that a write waits for, or undecided
+	required      atomic.Int64 // replicas that a write waits for at least, or undecided
+	failing       atomic.Bool  // see Failing
 
 	mu      sync.Mutex
 	health  replicaHealth // guarded by mu; only for AutoReplicas
-	changed time.Time     // guarded by mu: when health.counts last changed
+	gate    replicaGate   // guarded by mu; only for AutoReplicas
+	changed time.Time     // guarded by mu: when writes last began or ceased to wait
 }
 
 // confirmation is one caller's wait for one primary.
@@ -88,8 +107,11 @@ const maxConfirmations = 4096
 // connection.
 func NewReplicas(rdb Commands, o ReplicaOptions) *Replicas {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	if o.Sentinels == nil {
+		o.Sentinels = func(bool) SentinelReports { return SentinelReports{} }
+	}
 
-	r := &Replicas{rdb: rdb, o: o, now: time.Now}
+	r := &Replicas{rdb: rdb, o: o, now: time.Now, started: time.Now(), failure: make(chan struct{}, 1)}
 	r.primaries.Store(new([]*Replication))
 	r.servers = NewShards(rdb, func(server Commands) *Replication {
 		p := &Replication{r: r, server: server, probing: make(chan struct{}, 1)}
@@ -205,13 +227,13 @@ func (p *Replication) Delay() time.Duration {
 }
 
 // count returns how many replicas a write waits for. If the primary cannot be judged, the write waits.
-func (p *Replication) count(ctx context.Context) int64 {
+func (p *Replication) count(ctx context.Context) int {
 	if p.required.Load() == undecided {
 		p.probe(ctx, false)
 	}
 
 	if n := p.required.Load(); n != undecided {
-		return n
+		return int(n)
 	}
 
 	return 1
@@ -227,14 +249,19 @@ func (p *Replication) Write(ctx context.Context, cmds []*redis.Cmd) error {
 	}
 
 	p.mu.Lock()
-	id := p.health.info.id
+	id, gate := p.health.info.id, p.gate
 	p.mu.Unlock()
+
+	since := p.r.now().Add(-promotionDelay)
+	if gate.counted > 1 {
+		n = gate.required(p.r.o.Sentinels(true), since)
+	}
 
 	wait := p.r.waitCommand(ctx, n)
 	RoundTrip(ctx, p.server, append(slices.Clip(cmds), wait))
 
-	err := checkWait(wait, int(n))
-	if err != nil && p.r.o.Count == AutoReplicas && p.excuses(ctx, wait, id) {
+	err := checkWait(wait, n)
+	if err != nil && p.r.o.Count == AutoReplicas && p.excuses(ctx, wait, id, since) {
 		return nil
 	}
 
@@ -245,6 +272,6 @@ func confirmCommand(ctx context.Context, key string) *redis.Cmd {
 	return redis.NewCmd(ctx, "eval", confirmScript.Text, 1, key)
 }
 
-func (r *Replicas) waitCommand(ctx context.Context, replicas int64) *redis.Cmd {
+func (r *Replicas) waitCommand(ctx context.Context, replicas int) *redis.Cmd {
 	return redis.NewCmd(ctx, "WAIT", replicas, r.o.Timeout.Milliseconds())
 }

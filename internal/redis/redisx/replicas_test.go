@@ -179,6 +179,40 @@ func TestFlappingReplicaStopsCountingThoughSomeConfirmationsSucceed(t *testing.T
 	}
 }
 
+func TestFailuresThatAddUpToTenSecondsWithinAMinuteEndTheWaiting(t *testing.T) {
+	for _, c := range []struct {
+		stall, period, stopsAt int // seconds; stopsAt is 0 if the replica must go on counting
+	}{
+		{stall: 8, period: 14, stopsAt: 17},
+		{stall: 4, period: 15, stopsAt: 46},
+		{stall: 8, period: 70},
+		{stall: 3, period: 20},
+		{stall: 1, period: 6},
+	} {
+		var h replicaHealth
+		start := time.Now()
+		h.confirmed(start)
+
+		stoppedAt := 0
+		for second := 0; second < 600 && h.counts; second++ {
+			now := start.Add(time.Duration(second) * time.Second)
+			if second%c.period < c.stall {
+				h.failed(now)
+			} else {
+				h.confirmed(now)
+			}
+
+			if !h.counts {
+				stoppedAt = second
+			}
+		}
+
+		if stoppedAt != c.stopsAt {
+			t.Errorf("%+v: it stops counting at %d", c, stoppedAt)
+		}
+	}
+}
+
 func TestReplicaThatWasFrozenAtTheStartCountsOnlyOnceItConfirms(t *testing.T) {
 	t.Parallel()
 	primary, replicas := redistest.StartReplicated(t, 1)
@@ -410,7 +444,7 @@ func TestUnconfirmedWriteIsNotExcusedByAnotherPrimary(t *testing.T) {
 	wait := redis.NewCmd(t.Context())
 	wait.SetVal(int64(0))
 
-	if j.servers.Only().excuses(t.Context(), wait, "role:master master_replid:old") {
+	if j.servers.Only().excuses(t.Context(), wait, "role:master master_replid:old", time.Now()) {
 		t.Error("a write that the new primary lacks was accepted")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,7 @@ type primary struct {
 	c    *Connector
 	stop context.CancelFunc
 	work sync.WaitGroup
+	news []chan struct{} // one for each Sentinel; a token makes ask repeat its request
 
 	once sync.Once            // of closing asked
 	held atomic.Pointer[hold] // nil unless commands wait for a new primary
@@ -44,6 +46,11 @@ type answer struct {
 	epoch int64
 	at    time.Time // zero: it has named no primary
 	err   error     // why not; nil if it did
+
+	failingOver     bool // it is replacing addr
+	unreachable     bool // addr has not replied to its pings for helloPeriod
+	hasReplicas     bool
+	unequalReplicas int // see SentinelReports.unequalReplicas
 }
 
 const (
@@ -56,6 +63,7 @@ func follow(c *Connector) *primary {
 	p := &primary{c: c, stop: stop, answers: make([]answer, len(c.t.Addrs)), asked: make(chan struct{})}
 	for i, addr := range c.t.Addrs {
 		sentinel, news := c.sentinel(addr), make(chan struct{}, 1)
+		p.news = append(p.news, news)
 		p.work.Go(func() { p.listen(ctx, sentinel, news) }) // both until Connector.Close, which waits
 		p.work.Go(func() { p.ask(ctx, i, sentinel, news) })
 	}
@@ -67,14 +75,23 @@ func (p *primary) close() {
 	p.work.Wait()
 }
 
-// ask asks one Sentinel until ctx ends, and then closes its client. news holds a token after
-// an event.
+// ask asks one Sentinel until ctx ends, and then closes its client.
 func (p *primary) ask(ctx context.Context, i int, sentinel *redis.SentinelClient, news <-chan struct{}) {
 	defer func() { _ = sentinel.Close() }()
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
+
+	var unequal int
+	var unequalAt time.Time
 	for {
-		p.hear(i, p.c.askSentinel(ctx, sentinel))
+		a := p.c.askSentinel(ctx, sentinel)
+		if a.err == nil && time.Since(unequalAt) > askEvery/2 {
+			unequal, unequalAt = p.c.readUnequalReplicas(ctx, sentinel), time.Now()
+		}
+		a.unequalReplicas = unequal
+		p.hear(i, a)
+
+		Sleep(ctx, askGap)
 		select {
 		case <-tick.C:
 		case <-news:
@@ -93,6 +110,8 @@ func (c *Connector) sentinel(addr string) *redis.SentinelClient {
 func (c *Connector) askSentinel(ctx context.Context, sentinel *redis.SentinelClient) (a answer) {
 	ctx, cancel := context.WithTimeout(ctx, dialFactor*c.o.Timeout)
 	defer cancel()
+
+	asked := time.Now()
 	// This one knows a new primary before SENTINEL MASTER does.
 	addr, err := sentinel.GetMasterAddrByName(ctx, c.t.Primary).Result()
 	if errors.Is(err, redis.Nil) {
@@ -101,10 +120,22 @@ func (c *Connector) askSentinel(ctx context.Context, sentinel *redis.SentinelCli
 	if err != nil || len(addr) != 2 {
 		return answer{err: errors.Join(err)}
 	}
-	a = answer{addr: net.JoinHostPort(addr[0], addr[1]), at: time.Now()}
-	if state, err := sentinel.Master(ctx, c.t.Primary).Result(); err == nil { // an ACL may forbid it
-		a.epoch, _ = strconv.ParseInt(state["config-epoch"], 10, 64)
+
+	state, err := sentinel.Master(ctx, c.t.Primary).Result()
+	if err != nil && !IsReply(err) { // an ACL may forbid it
+		return answer{err: err}
 	}
+
+	a = answer{addr: net.JoinHostPort(addr[0], addr[1]), at: asked, hasReplicas: state["num-slaves"] != "0"}
+	a.epoch, _ = strconv.ParseInt(state["config-epoch"], 10, 64)
+
+	// Until a failover ends, state describes the old primary.
+	if state["ip"] == addr[0] && state["port"] == addr[1] {
+		silence, _ := strconv.ParseInt(state["last-ok-ping-reply"], 10, 64)
+		a.unreachable = silence > helloPeriod.Milliseconds()
+		a.failingOver = strings.Contains(state["flags"], "failover_in_progress")
+	}
+
 	return a
 }
 

@@ -5,7 +5,7 @@ import (
 	"herald/internal/server/api/module"
 )
 
-var metricUnprotected = module.NewMetric("redis_unprotected_primaries", "Primaries whose writes wait for no replica, because none keeps up. It is 0 for a Redis that has never had a replica, and if HERALD_WAIT_REPLICAS is a number.")
+var metricUnprotected = module.NewMetric("redis_unprotected_primaries", "Primaries whose writes are unprotected or blocked, because no replica keeps up or the replicas' priorities differ. It is 0 for a Redis that has never had a replica. If HERALD_WAIT_REPLICAS is a number, only the priorities count.")
 
 // Replicas probes Redis's replicas, and reports whether they protect writes against a failover.
 func Replicas(replicas *redisx.Replicas) module.Module {
@@ -17,7 +17,10 @@ func Replicas(replicas *redisx.Replicas) module.Module {
 		},
 		Health: func(fields map[string]any) {
 			protection, known := replicas.Protection()
-			if protection.Cause != "" {
+			if protection.Blocked {
+				fields["writes"] = "blocked"
+				fields["writesCause"] = protection.Cause + ", so " + redisx.BlockedAdvice
+			} else if protection.Cause != "" {
 				fields["writes"] = "unprotected"
 				fields["writesCause"] = protection.Cause
 			} else if known {
@@ -30,9 +33,16 @@ func Replicas(replicas *redisx.Replicas) module.Module {
 				return nil
 			}
 
+			if protection.Blocked {
+				return &module.Incident{
+					Title: "Writes are blocked", At: protection.Since, Ongoing: true,
+					Detail: "Because " + protection.Cause + ", " + redisx.BlockedAdvice + ".",
+				}
+			}
+
 			return &module.Incident{
 				Title: "Writes are unprotected", At: protection.Since, Ongoing: true,
-				Detail: "Requests do not wait for a Redis replica, because " + protection.Cause + ". A failover could lose what they write. Run `gateway doctor` to check the replicas.",
+				Detail: "A failover of Redis could lose accepted writes, because " + protection.Cause + ". Run `gateway doctor` to check the replicas.",
 			}
 		},
 	}

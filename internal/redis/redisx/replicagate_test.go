@@ -1,0 +1,232 @@
+package redisx
+
+import (
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
+
+	"herald/internal/testing/await"
+	"herald/internal/testing/redistest"
+)
+
+// scriptedSentinels stands for three Sentinels, whose replies a test chooses.
+type scriptedSentinels struct {
+	j       *judged
+	reports SentinelReports
+}
+
+func scriptSentinels(j *judged) *scriptedSentinels {
+	s := &scriptedSentinels{j: j, reports: SentinelReports{primary: "primary", answers: make([]answer, 3)}}
+	j.o.Sentinels = func(bool) SentinelReports { return s.reports }
+	s.vote(0, 1, 2)
+
+	return s
+}
+
+// vote makes some Sentinels name the primary now.
+func (s *scriptedSentinels) vote(indexes ...int) {
+	for _, i := range indexes {
+		s.reports.answers[i] = answer{addr: s.reports.primary, at: s.j.now(), hasReplicas: true}
+	}
+}
+
+func (j *judged) expectBlocked(when string) {
+	j.t.Helper()
+	j.expectWrite(when, ErrUnconfirmed)
+	j.Probe(j.t.Context())
+
+	if got, _ := j.Protection(); !got.Blocked || got.Cause == "" || !j.servers.Only().Failing() {
+		j.t.Fatalf("%s: %+v", when, got)
+	}
+}
+
+func TestReplicaCountsUntilTheSentinelsRuleOutAFailover(t *testing.T) {
+	t.Parallel()
+
+	for name, dropOut := range map[string]func(j *judged, primary, replica *redistest.Server){
+		"it disconnects": func(j *judged, primary, replica *redistest.Server) {
+			replica.Kill()
+			awaitConnected(j.t, primary, "connected_slaves:0")
+		},
+		"it freezes": func(j *judged, _, replica *redistest.Server) {
+			j.freeze(replica)
+			for range 5 {
+				j.expectWrite("in the first ten seconds", ErrUnconfirmed)
+				j.pass(2 * time.Second)
+			}
+		},
+		"the primary restarts": func(j *judged, primary, replica *redistest.Server) {
+			replica.Kill()
+			primary.Kill()
+			primary.Restart()
+			await.True(j.t, "the node has reconnected", func() bool { return j.rdb.Ping(j.t.Context()).Err() == nil })
+		},
+		"WAIT is forbidden": func(j *judged, primary, _ *redistest.Server) {
+			primary.Client().Do(j.t.Context(), "acl", "setuser", "default", "-wait")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			primary, replicas := redistest.StartReplicated(t, 1)
+			j := newJudged(t, primary.URL(), AutoReplicas)
+			s := scriptSentinels(j)
+			j.expectCause("at the start", "")
+
+			dropOut(j, primary, replicas[0])
+			j.o.Timeout = failingWait
+			j.expectBlocked("at first")
+
+			j.pass(1999 * time.Millisecond)
+			s.vote(0, 1, 2)
+			j.expectBlocked("with votes that come too early")
+
+			j.pass(time.Hour)
+			s.vote(0)
+			j.expectBlocked("with one vote of three")
+
+			s.vote(1, 2)
+			s.reports.answers[1].unreachable = true
+			s.reports.answers[2].addr = "other"
+			j.expectBlocked("if the others miss the primary, or name another one")
+
+			s.vote(1, 2)
+			s.reports.answers[2].failingOver = true
+			j.expectBlocked("if one reports a failover")
+
+			j.pass(2 * time.Second)
+			s.vote(0, 1)
+			j.expectWrite("with two votes, after the third Sentinel has died", nil)
+			j.expectNoWait(primary)
+
+			j.pass(time.Hour)
+			j.Probe(t.Context())
+			j.expectWrite("if the Sentinels are lost afterwards", nil)
+		})
+	}
+}
+
+func TestNewNodeThatFindsNoReplicaNeedsAMajorityButNoDelay(t *testing.T) {
+	t.Parallel()
+	primary := redistest.StartAlone(t)
+
+	start := func(votes ...int) (*judged, *scriptedSentinels) {
+		j := newJudged(t, primary.URL(), AutoReplicas)
+		j.o.Timeout = failingWait
+
+		s := scriptSentinels(j)
+		clear(s.reports.answers)
+		s.vote(votes...)
+
+		return j, s
+	}
+
+	j, _ := start(0, 1)
+	j.expectNoWait(primary)
+
+	j, _ = start(0)
+	j.expectBlocked("with one vote")
+
+	j, s := start(0)
+	s.reports.answers[0].hasReplicas = false
+	j.expectNoWait(primary)
+}
+
+func TestOneReplicaOfTwoIsEnoughOnlyIfNoFailoverCanBeRunning(t *testing.T) {
+	t.Parallel()
+	primary, replicas := redistest.StartReplicated(t, 2)
+	j := newJudged(t, primary.URL(), AutoReplicas)
+	s := scriptSentinels(j)
+	j.expectCause("at the start", "")
+
+	replicas[0].Kill()
+	awaitConnected(t, primary, "connected_slaves:1")
+	j.expectWrite("if all Sentinels have just voted", nil)
+
+	j.pass(3 * time.Second)
+	s.vote(0, 1)
+	j.o.Timeout = 3 * time.Second // the other replica must confirm
+	j.expectBlocked("if a Sentinel is silent")
+
+	j.pass(2 * time.Second)
+	s.vote(0, 1)
+	j.expectCause("two seconds later", "")
+	j.expectWrite("two seconds later", nil)
+}
+
+func TestSecondReplicaThatFlapsCountsAgainAfterAMinuteIfASentinelIsSilent(t *testing.T) {
+	var g replicaGate
+	now := time.Now()
+
+	for _, step := range []struct{ after, keepingUp, want int }{{0, 2, 2}, {1, 1, 2}, {1, 2, 2}, {1, 2, 1}, {57, 2, 1}, {1, 2, 2}} {
+		now = now.Add(time.Duration(step.after) * time.Second)
+		vote := answer{addr: "primary", at: now, hasReplicas: true}
+		g.update("primary", step.keepingUp, SentinelReports{answers: []answer{vote, vote, {}}}, now)
+
+		if g.counted != step.want {
+			t.Fatalf("%+v: %d count", step, g.counted)
+		}
+	}
+}
+
+func TestErrorReplyToWaitMeansForbiddenUnlessThePrimaryWasDemoted(t *testing.T) {
+	t.Parallel()
+
+	for reply, want := range map[string]error{
+		"wait command not found":                              nil,
+		"ERR Command is not available: 'WAIT'":                nil,
+		"ERR replicas are managed for you, WAIT is disabled":  nil,
+		"ERR WAIT cannot be used with replica instances.":     ErrUnconfirmed,
+		"READONLY You can't write against a read only slave.": ErrUnconfirmed,
+		"UNBLOCKED force unblock from blocking operation":     ErrUnconfirmed,
+	} {
+		m := miniredis.RunT(t)
+		m.Server().SetPreHook(func(c *server.Peer, name string, _ ...string) bool {
+			if name == "WAIT" {
+				c.WriteError(reply)
+			}
+
+			return name == "WAIT"
+		})
+
+		newJudged(t, "redis://"+m.Addr(), AutoReplicas).expectWrite(reply, want)
+	}
+}
+
+func TestErrorThatAllCommandsGetDoesNotEndTheWaiting(t *testing.T) {
+	t.Parallel()
+	m := miniredis.RunT(t)
+	m.SetError("LOADING Redis is loading the dataset in memory")
+
+	j := newJudged(t, "redis://"+m.Addr(), AutoReplicas)
+	j.expectWrite("while Redis is loading", ErrUnconfirmed)
+
+	if j.Delay() == 0 || j.servers.Only().Delay() == 0 {
+		t.Error("writes do not wait")
+	}
+}
+
+func TestIntegrationWritesOutliveBothReplicasWhileTheSentinelsAreHealthy(t *testing.T) {
+	t.Parallel()
+	s := redistest.StartSentinels(t, 2)
+	c, rdb := connectTo(t, s.URL(), ConnectOptions{Timeout: time.Minute})
+
+	o := ReplicaOptions{Count: AutoReplicas, Timeout: 3 * time.Second, Budget: time.Minute, Sentinels: c.SentinelReports}
+	j := &judged{t: t, Replicas: NewReplicas(rdb, o)}
+	for _, w := range s.Watchers { // a busy machine must not cause a failover
+		w.Client().Do(t.Context(), "sentinel", "set", redistest.SentinelMaster, "down-after-milliseconds", time.Hour.Milliseconds())
+	}
+	j.expectCause("at the start", "")
+
+	s.Replicas[0].Kill()
+	j.expectWrite("without the first replica", nil)
+	j.expectCause("without the first replica", "")
+
+	s.Replicas[1].Kill()
+	j.o.Timeout = failingWait
+	j.expectWrite("right after the last replica has died", ErrUnconfirmed)
+
+	until(t, "a write without replicas", func() error { return j.write("key") })
+	j.expectCause("without replicas", causeNoReplica)
+}
