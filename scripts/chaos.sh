@@ -38,6 +38,7 @@ step() {
 	broadcast-failover) long -run 'BroadcastIsMissedInAFailover' ./tests/chaos -chaos.long ;;
 	broadcast-slots) long -run 'BroadcastIsMissedWhileSlotsMove' ./tests/chaos -chaos.long ;;
 	lagging-failover) long -run 'ALaggingReplica' ./tests/chaos -chaos.long ;;
+	unheard-failover) long -run 'CannotHearTheSentinels' ./tests/chaos -chaos.long ;;
 	failover) long -run 'AFailoverIsFollowed|ADeadPrimary' ./internal/redis/redisx -redisx.timed ;;
 	backlog) long -run 'DelaysBehind' ./internal/fallback -backlog ;;
 	inbox-model) long -v=false -run '^TestModel$' ./internal/inbox -long ;;
@@ -46,7 +47,7 @@ step() {
 }
 
 on_any_redis='faults checker fallbacks email inbox recalls scheduled restarts'
-on_their_own='bursts broadcast broadcast-failover broadcast-slots lagging-failover failover backlog inbox-model model'
+on_their_own='bursts broadcast broadcast-failover broadcast-slots lagging-failover unheard-failover failover backlog inbox-model model'
 
 if [ $# -eq 0 ] && [ -n "${REDIS_TOPOLOGY:-}" ]; then
 	# shellcheck disable=SC2086 # a list of words

@@ -67,12 +67,7 @@ func killLaggingPrimaries(t *testing.T, kills int, writes, setting string) (lost
 		})
 
 		load.awaitMore(t, 500)
-		await.True(t, "the replicas count", func() bool {
-			var health struct{ Writes string }
-			g.Do("GET", "/health", "").Decode(t, &health)
-
-			return health.Writes == writes
-		})
+		awaitWrites(t, g, writes)
 
 		old.Kill()
 		downAfter(time.Second)
@@ -82,17 +77,20 @@ func killLaggingPrimaries(t *testing.T, kills int, writes, setting string) (lost
 		load.awaitMore(t, 100)
 		old.Restart()
 	}
-	load.stop()
 
-	primary := s.Current(t).Client()
-	for _, userID := range load.accepted {
-		if primary.XLen(t.Context(), "user:{"+userID+"}:log").Val() != 1 {
-			lost++
-		}
-	}
-	t.Logf("%d kills: %d accepted, %d rejected, %d lost", kills, len(load.accepted), load.sent.Load()-int64(len(load.accepted)), lost)
+	return load.countLost(t, s.Current(t))
+}
 
-	return lost
+// awaitWrites returns when `writes` in /health has a value.
+func awaitWrites(t *testing.T, g *gatewaytest.Gateway, want string) {
+	t.Helper()
+
+	await.True(t, "writes are "+want, func() bool {
+		var health struct{ Writes string }
+		g.Do("GET", "/health", "").Decode(t, &health)
+
+		return health.Writes == want
+	})
 }
 
 // onePerUser publishes each notification once, to a user of its own.
@@ -151,4 +149,19 @@ func (l *onePerUser) awaitMore(t *testing.T, n int) {
 
 	before := count()
 	await.True(t, "more notifications are accepted", func() bool { return count() >= before+n })
+}
+
+// countLost stops the load, and returns how many accepted notifications a server lacks.
+func (l *onePerUser) countLost(t *testing.T, server *redistest.Server) (lost int) {
+	l.stop()
+
+	rdb := server.Client()
+	for _, userID := range l.accepted {
+		if rdb.XLen(t.Context(), "user:{"+userID+"}:log").Val() != 1 {
+			lost++
+		}
+	}
+	t.Logf("%d accepted, %d rejected, %d lost", len(l.accepted), l.sent.Load()-int64(len(l.accepted)), lost)
+
+	return lost
 }
