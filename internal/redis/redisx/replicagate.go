@@ -15,8 +15,10 @@ type replicaGate struct {
 
 // update records how many replicas of the primary at addr keep up.
 func (g *replicaGate) update(addr string, keepingUp int, sentinels SentinelReports, now time.Time) {
-	if addr != g.addr {
-		*g = replicaGate{addr: addr, counted: 1} // a replica may have been promoted just before
+	if g.addr == "" && addr != "" {
+		*g = replicaGate{addr: addr, counted: 1} // a replica may have been promoted just before this node started
+	} else if addr != g.addr {
+		*g = replicaGate{addr: addr}
 	}
 
 	switch {

@@ -133,6 +133,30 @@ func TestNewNodeThatFindsNoReplicaNeedsAMajorityButNoDelay(t *testing.T) {
 	j.expectNoWait(primary)
 }
 
+// After a crash, the other Sentinels take up to two seconds to learn the new primary from the one that has promoted it.
+func TestPromotedPrimaryNeedsNoMajority(t *testing.T) {
+	t.Parallel()
+	primary, replicas := redistest.StartReplicated(t, 1)
+	j := newJudged(t, primary.URL(), AutoReplicas)
+	s := scriptSentinels(j)
+	j.expectCause("at the start", "")
+
+	replicas[0].Kill()
+	awaitConnected(t, primary, "connected_slaves:0")
+	p := j.servers.Only()
+	old, _ := p.readInfo(t.Context())
+
+	s.reports.primary = "promoted"
+	s.vote(0)
+	j.expectCause("with one vote", causeNoReplica)
+	j.expectNoWait(primary)
+
+	p.record(old, nil)
+	if p.gate.addr != "promoted" {
+		t.Errorf("a late reply of the old primary was recorded: %+v", p.gate)
+	}
+}
+
 func TestOneReplicaOfTwoIsEnoughOnlyIfNoFailoverCanBeRunning(t *testing.T) {
 	t.Parallel()
 	primary, replicas := redistest.StartReplicated(t, 2)

@@ -199,6 +199,10 @@ func (p *Replication) record(info replicationInfo, wait *redis.Cmd) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	if info.addr != p.r.o.Sentinels(false).primary { // it has been replaced since
+		return
+	}
+
 	h, now := &p.health, p.r.now()
 	counted, waited := h.counts, p.gate.counted > 0
 	h.observe(info, now)
