@@ -93,8 +93,9 @@ func TestIntegrationHealthExplainsWhyWritesWaitForTheSentinels(t *testing.T) {
 	g := apptest.Start(t, "REDIS_URL="+s.URL(), "HERALD_WAIT_TIMEOUT=250ms")
 	await.True(t, "writes are protected", func() bool { return writesOf(t, g).Writes == "protected" })
 
-	s.Watchers[1].Kill()
-	s.Watchers[2].Kill()
+	s.Watchers[1].Stop()
+	s.Watchers[2].Stop()
+	defer s.Watchers[2].Continue()
 	s.Replicas[0].Kill()
 	await.True(t, "the node misses the replica", func() bool { return writesOf(t, g).Writes != "protected" })
 
@@ -117,7 +118,7 @@ func TestIntegrationHealthExplainsWhyWritesWaitForTheSentinels(t *testing.T) {
 		t.Errorf("with HERALD_WAIT_REPLICAS=0: %d %s", a.Status, a.Body)
 	}
 
-	s.Watchers[1].Restart()
+	s.Watchers[1].Continue()
 	await.True(t, "two Sentinels of three end the waiting", func() bool { return writesOf(t, g).Writes == "unprotected" })
 
 	// The second node stands for one that a rolling update starts.

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"net"
 	"testing"
 	"time"
 
@@ -154,6 +155,36 @@ func TestPromotedPrimaryNeedsNoMajority(t *testing.T) {
 	p.record(old, nil)
 	if p.gate.addr != "promoted" {
 		t.Errorf("a late reply of the old primary was recorded: %+v", p.gate)
+	}
+}
+
+type closeHook struct {
+	net.Conn
+	closed func()
+}
+
+func (c closeHook) Close() error {
+	c.closed()
+
+	return nil
+}
+
+func TestNewPrimaryIsNotVisibleWhileAConnectionToTheOldOneIsOpen(t *testing.T) {
+	c := &Connector{open: map[*link]struct{}{}}
+	p := &primary{c: c, addr: "old", answers: make([]answer, 1), asked: make(chan struct{})}
+
+	var visible string
+	conn := closeHook{closed: func() {
+		if p.mu.TryLock() {
+			visible = p.addr
+			p.mu.Unlock()
+		}
+	}}
+	c.open[&link{Conn: conn, addr: "old"}] = struct{}{}
+
+	p.hear(0, answer{addr: "new", epoch: 1, at: time.Now()})
+	if visible == "new" || p.addr != "new" {
+		t.Errorf("the primary was %q during the close, and is %q", visible, p.addr)
 	}
 }
 

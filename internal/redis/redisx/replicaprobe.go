@@ -85,7 +85,8 @@ func (r *Replicas) Protection() (protection Protection, known bool) {
 
 	for _, p := range *r.primaries.Load() {
 		p.mu.Lock()
-		health, gate, since := p.health, p.gate, p.changed
+		health, gate := p.health, p.gate
+		since := p.changed
 		p.mu.Unlock()
 
 		if gate.keepingUp < gate.counted && p.Failing() {

@@ -140,8 +140,11 @@ func (c *Connector) askSentinel(ctx context.Context, sentinel *redis.SentinelCli
 }
 
 // hear records an answer. If there is a new primary, it closes the connections to others.
+// Nobody sees the new address before they are closed, or a reply of the old primary would pass for one of the new.
 func (p *primary) hear(i int, a answer) {
 	p.mu.Lock()
+	defer p.mu.Unlock()
+
 	if a.err != nil {
 		p.answers[i].err = a.err
 	} else {
@@ -154,7 +157,6 @@ func (p *primary) hear(i int, a answer) {
 	if now != "" || !silent {
 		p.once.Do(func() { close(p.asked) })
 	}
-	p.mu.Unlock()
 	if now != before {
 		p.c.disconnect(func(l *link) bool { return l.addr != now })
 		p.release()
