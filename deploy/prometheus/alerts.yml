@@ -68,8 +68,9 @@ groups:
         annotations:
           summary: A failover of Redis could lose accepted writes
           description: >-
-            A primary has no replica that keeps up, and `writesCause` in `/health` tells you why.
-            Repair the replica. If you have removed it for good, restart the gateways.
+            A primary has no replica that keeps up, or its replicas differ in priority. `writesCause` in
+            `/health` tells you more, and whether writes are blocked. Repair the replica. If you have
+            removed it for good, restart the gateways.
 
       - alert: HeraldRedisDataLost
         # The second part covers a loss before the first scrape of a gateway.

@@ -31,6 +31,7 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Stop reading `q` from search results", excuses: searchQueryField},
 	{release: "0.14.0", step: "Reconnect when your app rejects a cookie"},
 	{release: "0.14.0", step: `Replace your "who am I" route`},
+	{release: "0.14.0", step: "Let each node reach a majority of your Sentinels"},
 	{release: "0.14.0", step: "Stop expecting a `Topic` on every Web Push", excuses: ` > push message > headers > Topic is missing`},
 	{release: "0.14.0", step: "Turn on the append-only file for new deployments"},
 	{release: "0.14.0", step: "Keep scheduled notifications in a repair"},

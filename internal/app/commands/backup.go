@@ -51,7 +51,7 @@ func OpenBackup(cfg *app.Config, progress func(backup.Progress)) (*Backup, error
 	rdb := c.Client()
 	if cfg.ReplicaCount() != 0 {
 		// Replicas lag during an import, so they get as long as any round trip.
-		o.AwaitReplicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: cfg.ReplicaCount(), Timeout: max(cfg.WaitTimeout, o.Budget), Budget: o.Budget, Keys: o.Keys}).Await
+		o.AwaitReplicas = redisx.NewReplicas(rdb, redisx.ReplicaOptions{Count: cfg.ReplicaCount(), Timeout: max(cfg.WaitTimeout, o.Budget), Budget: o.Budget, Keys: o.Keys, Sentinels: c.SentinelReports}).Await
 	}
 
 	b := &Backup{cfg: cfg, rdb: rdb, close: func() { _ = rdb.Close(); c.Close() }}
