@@ -30,7 +30,7 @@ func TestOnlyTheDeploymentsKeysOutliveItsUsers(t *testing.T) {
 	g.Kill()
 
 	rdb := r.Client()
-	permanent := []string{"herald:created1", "herald:origin1:{0}", "herald:retention:policy", "push:vapid"}
+	permanent := []string{"herald:beats1:{0}", "herald:created1", "herald:origin1:{0}", "herald:retention:policy", "herald:setback1:{0}", "push:vapid"}
 	var lasting []string
 	defer func() { t.Logf("keys without an expiry: %q", lasting) }()
 	// The first successor publishes what was scheduled, and plans to report the end of its retention.
