@@ -29,14 +29,14 @@ local function store(n, mayBeRetry)
   if COLLAPSES then
     requireKeys(n)
   end
-  if n.skip then
-    return nil
-  end
   local state = WORKSPACES and redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone', NO_WORKSPACES)
     or redis.call('HMGET', n.state, 'last', 'seq', NO_RECORD, 'undone')
   -- Few users have the field undone, and suspend.lua sets it too. So the check costs other users nothing.
   if state[4] and mayBeRetry and (redis.call('HGET', n.state, 'retriesEnd1') or 0) + 0 > now then
     error('may be a retry', 0)
+  end
+  if n.skip then
+    return nil
   end
   local noRecord = (not state[3] or n.policy or (WORKSPACES and not state[5])) and applyPreferences(n, state)
   if THINGS and n.mute and not n.skip then

@@ -1,0 +1,50 @@
+package publishing
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"herald/internal/publishing/broker"
+	"herald/internal/redis/redisx"
+	"herald/internal/testing/redistest"
+)
+
+// keylessRequest returns one of the entrances as the server passes it on if it has no idempotency key.
+func keylessRequest(t *testing.T, name string) *Request {
+	r := request(t, name, "")
+	r.Body = []byte(entrances[name])
+
+	return r
+}
+
+// waitForMissingReplicas makes every publish end as unconfirmed.
+func waitForMissingReplicas(p *Publisher, rdb redisx.Commands) {
+	p.Broker = broker.New(rdb, broker.Options{Budget: budget, WaitReplicas: 5, WaitTimeout: time.Millisecond})
+}
+
+func TestRequestAfterTheRetryOfASkippedNotificationIsStored(t *testing.T) {
+	t.Parallel()
+
+	server := redistest.StartAlone(t)
+	healthy, _, rdb := newPublisher(t, server)
+	stalled, _, _ := newPublisher(t, server)
+	waitForMissingReplicas(stalled, rdb)
+	healthy.Recipients, stalled.Recipients = muted{"a"}, muted{"a"}
+
+	_, err := stalled.Publish(t.Context(), "c", keylessRequest(t, "single"))
+	if !errors.Is(err, redisx.ErrUnconfirmed) {
+		t.Fatalf("the first attempt: %v", err)
+	}
+
+	out, err := healthy.Publish(t.Context(), "c", keylessRequest(t, "single"))
+	if err != nil || !out.Replayed {
+		t.Errorf("the retry: replayed %t, %v", out.Replayed, err)
+	}
+
+	healthy.Recipients = muted{}
+	out, err = healthy.Publish(t.Context(), "c", keylessRequest(t, "single"))
+	if stored := rdb.XLen(t.Context(), "user:{a}:log").Val(); err != nil || stored != 1 {
+		t.Errorf("after the mute has ended: %d notifications, %s, %v", stored, out.Body, err)
+	}
+}
