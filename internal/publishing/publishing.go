@@ -375,7 +375,7 @@ func (p *Publisher) runKeyed(ctx context.Context, r *Request, work func(context.
 //   - They fail after the publish: the key exists, and the worker keeps the entries.
 //
 // Confirm resolves the entries without that wait, also after a failed publish. It is not
-// called after a failed publish with an idempotency key: a repetition goes on from there.
+// called after a failed publish whose retry will have the same idempotency key, and so goes on from there.
 //
 // On a Redis Cluster the commit key is that of the first user of the half that is published
 // now. The broker publishes for this user first, and for none if that fails.
@@ -401,7 +401,7 @@ func (p *Publisher) schedule(ctx context.Context, r *Request, f schedule.Fence, 
 		return nil, err
 	}
 	receipts, _, err := p.publishNow(ctx, &r.job, now, failedOpen, idem)
-	if err == nil || r.Idempotency.Key == "" {
+	if err == nil || !r.keepsKey(err) {
 		p.Schedule.Confirm(ctx, list, commit)
 	}
 	if err != nil {

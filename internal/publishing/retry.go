@@ -94,18 +94,21 @@ func (p *Publisher) needsSecondTry(ctx context.Context, r *Request, err error) b
 	return r.stored != nil
 }
 
+// keepsKey reports whether the retry of a request that has failed with err will have the same idempotency key.
+func (r *Request) keepsKey(err error) bool {
+	return r.Idempotency.Key != "" && (r.Body == nil || r.continues || !r.storedNothing(err))
+}
+
 // finishKeyless keeps what the retry of a failed request needs, or deletes it after a success. It returns the request's
 // error.
 func (p *Publisher) finishKeyless(ctx context.Context, r *Request, err error) error {
-	hasKey := r.Idempotency.Key != ""
-
 	switch {
 	case r.Body == nil:
 	case err == nil:
-		if hasKey && (r.scheduled == 0 || r.broadcast()) { // scheduled notifications may still depend on the records
+		if r.Idempotency.Key != "" && (r.scheduled == 0 || r.broadcast()) { // scheduled notifications may still depend on the records
 			p.Broker.DeleteRecords(ctx, p.keyless(r))
 		}
-	case r.continues, hasKey && !r.storedNothing(err):
+	case r.keepsKey(err):
 		p.unsaved.add(ctx, r.Idempotency.Print, p.Broker.Suspend(ctx, p.keyless(r), nil))
 
 		if _, running := errors.AsType[*idempotent.RunningError](err); running { // the first attempt still has its lease

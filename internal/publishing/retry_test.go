@@ -48,3 +48,16 @@ func TestRequestAfterTheRetryOfASkippedNotificationIsStored(t *testing.T) {
 		t.Errorf("after the mute has ended: %d notifications, %s, %v", stored, out.Body, err)
 	}
 }
+
+func TestFailedBatchWithAGeneratedKeyTakesItsScheduledHalfBack(t *testing.T) {
+	t.Parallel()
+
+	p, _, rdb := newPublisher(t, redistest.StartAlone(t))
+	waitForMissingReplicas(p, rdb)
+	rdb.Set(t.Context(), "user:{a}:log", "not a stream", 0)
+
+	_, err := p.Publish(t.Context(), "c", keylessRequest(t, "mixed"))
+	if left := rdb.HLen(t.Context(), "user:{b}:scheduled").Val(); err == nil || left != 0 {
+		t.Errorf("%d entries are left, %v", left, err)
+	}
+}
