@@ -124,8 +124,8 @@ func (p *Publisher) finishKeyless(ctx context.Context, r *Request, err error) er
 	return err
 }
 
-// unsavedRequests holds the unfinished requests that could not be listed in Redis yet, because it is down. No request
-// is stored during an outage, so these are only the ones that were running when it began.
+// unsavedRequests holds the unfinished requests that could not be listed in Redis yet, because it is down or rejects
+// writes. Usually these are only the ones that were running when the outage began.
 type unsavedRequests struct {
 	all   sync.Map // *unsavedRequest → nil
 	count atomic.Int64
@@ -136,13 +136,15 @@ type unsavedRequest struct {
 	save  func(context.Context) error
 }
 
-// saveInterval is the pause between two tries to list an unfinished request.
-const saveInterval = 100 * time.Millisecond
+const (
+	saveInterval = 100 * time.Millisecond // between two tries to list an unfinished request
+	maxUnsaved   = 1000                   // on a Cluster, new requests can keep failing while their list's shard is down
+)
 
 // add calls save now, and then in the background until it returns nil.
 func (u *unsavedRequests) add(ctx context.Context, print string, save func(context.Context) error) {
 	err := save(ctx)
-	if err == nil {
+	if err == nil || u.count.Load() >= maxUnsaved {
 		return
 	}
 
@@ -150,18 +152,15 @@ func (u *unsavedRequests) add(ctx context.Context, print string, save func(conte
 	u.all.Store(request, nil)
 	u.count.Add(1)
 
-	var again func()
-	again = func() {
-		err := save(context.Background())
-		if err != nil {
-			time.AfterFunc(saveInterval, again)
-			return
+	go func() {
+		for err != nil {
+			time.Sleep(saveInterval)
+			err = save(context.Background())
 		}
 
 		u.all.Delete(request)
 		u.count.Add(-1)
-	}
-	time.AfterFunc(saveInterval, again)
+	}()
 }
 
 // flush lists the requests with a fingerprint now, so that their retry cannot overtake them on this node.

@@ -1,12 +1,16 @@
 package publishing
 
 import (
+	"context"
 	"errors"
+	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"herald/internal/publishing/broker"
 	"herald/internal/redis/redisx"
+	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
 
@@ -60,4 +64,29 @@ func TestFailedBatchWithAGeneratedKeyTakesItsScheduledHalfBack(t *testing.T) {
 	if left := rdb.HLen(t.Context(), "user:{b}:scheduled").Val(); err == nil || left != 0 {
 		t.Errorf("%d entries are left, %v", left, err)
 	}
+}
+
+func TestUnsavedRequestsAreLimited(t *testing.T) {
+	t.Parallel()
+
+	var unsaved unsavedRequests
+	var recovered atomic.Bool
+
+	save := func(context.Context) error {
+		if recovered.Load() {
+			return nil
+		}
+
+		return redisx.ErrUnavailable
+	}
+	for i := range 2 * maxUnsaved {
+		unsaved.add(t.Context(), strconv.Itoa(i), save)
+	}
+
+	if count := unsaved.count.Load(); count != maxUnsaved {
+		t.Errorf("%d requests wait for Redis", count)
+	}
+
+	recovered.Store(true)
+	await.True(t, "all requests are saved", func() bool { return unsaved.count.Load() == 0 })
 }
