@@ -117,7 +117,7 @@ func (b *Broker) Suspend(ctx context.Context, k Keyless, unrecorded *Job) (save 
 		defer cancel()
 
 		err := suspendScript.Run(ctx, b.rdb, keys, args...).Err()
-		if redisx.Rejected(err) || errors.Is(err, redis.ErrClosed) || time.Now().After(ends) {
+		if redisx.Forbidden(err) || errors.Is(err, redis.ErrClosed) || time.Now().After(ends) {
 			return nil // another try would not help
 		}
 

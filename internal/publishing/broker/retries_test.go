@@ -81,3 +81,26 @@ func TestRequestIsNotListedOnAServerThatLacksItsNotification(t *testing.T) {
 		t.Errorf("the request is listed: %q, %v", key, err)
 	}
 }
+
+func TestRequestIsListedOnceRedisAcceptsWritesAgain(t *testing.T) {
+	t.Parallel()
+
+	rdb := redistest.StartAlone(t).Client()
+	b := New(rdb, Options{Budget: time.Minute})
+	request := anasRequest
+	request.Key = GenerateKey()
+
+	rdb.ConfigSet(t.Context(), "min-replicas-to-write", "1")
+	save := b.Suspend(t.Context(), request, nil)
+	if save(t.Context()) == nil {
+		t.Fatal("the request is given up while Redis rejects writes")
+	}
+
+	rdb.ConfigSet(t.Context(), "min-replicas-to-write", "0")
+	if err := save(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if key, err := b.Resume(t.Context(), anasRequest); key != request.Key {
+		t.Errorf("the request is not listed: %q, %v", key, err)
+	}
+}
