@@ -126,8 +126,9 @@ func (b *Broker) Suspend(ctx context.Context, k Keyless, unrecorded *Job) (save 
 }
 
 // DeleteRecords deletes the idempotency records of a request that has succeeded with a generated key. If that fails,
-// they expire.
+// or their shard may be down, they expire.
 func (b *Broker) DeleteRecords(ctx context.Context, k Keyless) {
+	k.Users = slices.DeleteFunc(slices.Clone(k.Users), func(userID string) bool { return b.doubtful(ctx, userID) })
 	b.eachRecord(ctx, k, func(ctx context.Context, p redisx.Pipeline, key string) { p.Del(ctx, key) })
 }
 

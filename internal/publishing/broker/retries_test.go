@@ -3,12 +3,15 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/notify"
+	"herald/internal/testing/await"
 	"herald/internal/testing/redistest"
 )
 
@@ -102,5 +105,40 @@ func TestRequestIsListedOnceRedisAcceptsWritesAgain(t *testing.T) {
 	}
 	if key, err := b.Resume(t.Context(), anasRequest); key != request.Key {
 		t.Errorf("the request is not listed: %q, %v", key, err)
+	}
+}
+
+func TestDeletingRecordsDoesNotWaitForAStoppedShard(t *testing.T) {
+	t.Parallel()
+
+	cluster := redistest.StartCluster(t, 3, false)
+	rdb := clusterClient(t, cluster)
+	b := New(rdb, Options{Budget: patience})
+	users := usersOf(cluster, 1)
+	request := Keyless{Idempotency: Idempotency{Key: GenerateKey(), Unique: true}, Users: []string{users[0][0], users[1][0]}}
+
+	_, _, err := b.Publish(t.Context(), []notify.Draft{draft(request.Users[0], `1`), draft(request.Users[1], `1`)}, request.Idempotency)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var running sync.WaitGroup
+	cluster.Primaries[0].Stop()
+	defer running.Wait()
+	defer cluster.Primaries[0].Continue()
+
+	running.Go(func() { publish(t, b, draft(request.Users[0], `2`)) })
+	await.True(t, "the shard is silent", func() bool { return b.doubtful(t.Context(), request.Users[0]) })
+
+	var deleted atomic.Bool
+	running.Go(func() {
+		b.DeleteRecords(t.Context(), request)
+		deleted.Store(true)
+	})
+	if !await.Within(patience/4, deleted.Load) {
+		t.Error("the deletion waits for the stopped shard")
+	}
+	if rdb.Exists(t.Context(), b.RecordKey(request.Idempotency, request.Users[1])).Val() != 0 {
+		t.Error("the record on another shard is left")
 	}
 }
