@@ -125,6 +125,10 @@ func (p *Publisher) findStored(ctx context.Context, r *Request) []bool {
 	return stored
 }
 
+// sampledRecords is how many users' records isRetry reads on a Cluster. Every denied request pays for them. An attempt
+// that has stored much has hardly missed all of these users.
+const sampledRecords = 16
+
 // isRetry reports whether Redis has an idempotency record of this exact request.
 func (p *Publisher) isRetry(ctx context.Context, r *Request) bool {
 	idem := r.Idempotency
@@ -137,7 +141,9 @@ func (p *Publisher) isRetry(ctx context.Context, r *Request) bool {
 		return err == nil && claimed
 	}
 
-	return p.Broker.Recorded(ctx, idem, p.recordOwners(r)...)
+	owners := p.recordOwners(r)
+
+	return p.Broker.Recorded(ctx, idem, owners[:min(len(owners), sampledRecords)]...)
 }
 
 // recordOwners returns the users under whom a request has its idempotency records.

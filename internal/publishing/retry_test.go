@@ -3,6 +3,7 @@ package publishing
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -89,4 +90,32 @@ func TestUnsavedRequestsAreLimited(t *testing.T) {
 
 	recovered.Store(true)
 	await.True(t, "all requests are saved", func() bool { return unsaved.count.Load() == 0 })
+}
+
+func TestDeniedRequestOnAClusterReadsFewRecords(t *testing.T) {
+	t.Parallel()
+
+	const recipients = 500
+
+	p, cluster, _, _ := onThreeServers(t)
+	users := `"u"`
+	for i := 1; i < recipients; i++ {
+		users += fmt.Sprintf(`,"u%d"`, i)
+	}
+
+	_, err := p.Publish(t.Context(), "c", parse(t, "k", `{"notifications":[{"message":1,"userIds":[`+users+`]}]}`))
+	if !errors.Is(err, ErrDenied) {
+		t.Fatal(err)
+	}
+
+	reads := 0
+	for _, server := range cluster.Primaries {
+		var calls int
+		stats := server.Client().InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_hgetall")
+		_, _ = fmt.Sscanf(stats, "calls=%d", &calls) // a server without such calls has no line
+		reads += calls
+	}
+	if reads == 0 || reads > recipients/10 {
+		t.Errorf("the request has read %d records", reads)
+	}
 }
