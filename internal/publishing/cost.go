@@ -41,8 +41,8 @@ func (p *Publisher) settleLimits(client string, r *Request, out *Outcome, err er
 	case err == nil, errors.Is(err, redisx.ErrUnconfirmed):
 		added = r.added(out.Replayed, err)
 		refund = r.charged - len(added)
-	case r.isMistake(err) && r.reserved == nil:
-		// The cost keeps a client from repeating such a request without end. With a workspace it is refunded, because the
+	case r.reserved == nil && (r.isRejection(err) || errors.Is(err, emailcontent.ErrFilesFull)):
+		// The cost keeps a client from repeating its mistake without end. With a workspace it is refunded, because the
 		// workspace's limit does not count the request, and so cannot keep it from using up the publisher's.
 	case r.charged == 1 && p.Permits != nil && !errors.Is(err, broker.ErrMayBeRetry):
 		// A busy node has paid with a permit, which cannot be refunded. Trying would only add load during a failure.
@@ -60,11 +60,6 @@ func (p *Publisher) settleLimits(client string, r *Request, out *Outcome, err er
 
 	r.charged = 0
 	p.settleReservations(r, added, refund > 0, err)
-}
-
-// isMistake reports whether a request was rejected for its content, or for what its client has stored before.
-func (r *Request) isMistake(err error) bool {
-	return (r.isRejection(err) && !errors.Is(err, broker.ErrMayBeRetry)) || errors.Is(err, emailcontent.ErrFilesFull)
 }
 
 // added returns the drafts that an attempt has stored. The attempt has succeeded, or is unconfirmed.

@@ -139,9 +139,7 @@ func (r *Request) isRejection(err error) bool {
 	_, full := errors.AsType[*schedule.FullError](err)
 	_, running := errors.AsType[*idempotent.RunningError](err)
 
-	mismatch := errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch)
-
-	return full || running || mismatch || errors.Is(err, broker.ErrMayBeRetry)
+	return full || running || errors.Is(err, broker.ErrMismatch) || errors.Is(err, idempotent.ErrMismatch)
 }
 
 // warnOfEmail returns the warnings about an item's email. f is the fallback that applies to the item, which is either

@@ -26,11 +26,11 @@ func (p *Publisher) needsLookup(r *Request) bool {
 	return !r.single() || hasEmail(&r.Items[0]) || p.needsKey(r) || p.unsaved.count.Load() > 0
 }
 
-// needsKey reports whether a request could fail after storing something, and its idempotency record could not be
-// written afterwards.
+// needsKey reports whether a request needs a generated key from the start. It does if it can fail after storing
+// something, unless Broker.Suspend can write its idempotency record afterwards.
 func (p *Publisher) needsKey(r *Request) bool {
 	switch {
-	case r.single(): // a notification that another one has replaced is no longer in the log, which the broker checks
+	case r.single(): // Suspend needs the notification in the log, where a newer one may have replaced it
 		return (r.drafts[0].CollapseKey != "" || r.drafts[0].Group != nil) && p.Broker.WaitsForReplicas()
 	case !r.broadcast() && r.isWithdrawnAfterFailure():
 		return false
@@ -76,8 +76,8 @@ func (p *Publisher) keyless(r *Request) broker.Keyless {
 	return broker.Keyless{Idempotency: r.Idempotency, Users: p.recordOwners(r), Single: r.single()}
 }
 
-// needsSecondTry reports whether a request has only failed because it was not known to be a retry, or not known to be
-// none. It prepares the request for the second try.
+// needsSecondTry reports whether a failed request must be published once more, and prepares it for that. There are two
+// reasons: the script has asked for a lookup, or a limit has denied a retry whose remaining notifications cost less.
 func (p *Publisher) needsSecondTry(ctx context.Context, r *Request, err error) bool {
 	switch {
 	case errors.Is(err, broker.ErrMayBeRetry):
@@ -87,7 +87,7 @@ func (p *Publisher) needsSecondTry(ctx context.Context, r *Request, err error) b
 		return false
 	case r.Body == nil:
 		r.stored = p.findStored(ctx, r)
-	case !p.Limit.InMemory() || p.Broker.WaitsForReplicas(): // a node with a Redis of its own has no replicas
+	case !p.Limit.InMemory() || p.Broker.WaitsForReplicas(): // otherwise a single notification is never unconfirmed
 		_ = p.lookUp(ctx, r) // after an error the denial stands
 	}
 

@@ -27,7 +27,7 @@ const retryWindow = 10 * time.Minute
 
 // ErrMayBeRetry means that nothing was published, because an unfinished request is for the same user. Call Resume, and
 // publish again with Idempotency.LookedUp.
-var ErrMayBeRetry = errors.New("broker: the request may be a retry")
+var ErrMayBeRetry = fmt.Errorf("broker: the request may be a retry: %w", redisx.ErrUnavailable)
 
 var (
 	suspendScript = lua.Script("suspend", "suspend.lua")
