@@ -53,7 +53,6 @@ func (p *Publisher) lookUp(ctx context.Context, r *Request) error {
 	idem := &r.Idempotency
 	idem.Print = idempotent.Fingerprint("", r.Body)
 	idem.Unique = true
-	idem.LookedUp = true
 
 	err := p.unsaved.flush(ctx, idem.Print)
 	if err != nil {
@@ -83,10 +82,12 @@ func (p *Publisher) needsSecondTry(ctx context.Context, r *Request, err error) b
 	case errors.Is(err, broker.ErrMayBeRetry):
 		r.Refused = p.lookUp(ctx, r)
 		return true
-	case !errors.Is(err, ErrDenied) || r.Refused != nil || r.Idempotency.LookedUp:
+	case !errors.Is(err, ErrDenied) || r.Refused != nil:
 		return false
 	case r.Body == nil:
 		r.stored = p.findStored(ctx, r)
+	case r.Idempotency.Print != "": // lookUp has run before the limit decided
+		return false
 	case !p.Limit.InMemory() || p.Broker.WaitsForReplicas(): // otherwise a single notification is never unconfirmed
 		_ = p.lookUp(ctx, r) // after an error the denial stands
 	}

@@ -19,6 +19,7 @@ import (
 func keylessRequest(t *testing.T, name string) *Request {
 	r := request(t, name, "")
 	r.Body = []byte(entrances[name])
+	r.Idempotency.Print = ""
 
 	return r
 }

@@ -46,9 +46,8 @@ type request struct {
 	references [][]string // of the drafts' steps on a Redis Cluster; may be nil
 	guards     []guard    // nil, or one for each draft, which is then published on its own
 	record     string     // key of the idempotency record; "": none
-	print      string     // of the request with that key
+	print      string     // Idempotency.Print
 	commits    bool       // the record is one of Idempotency.First
-	lookedUp   bool       // Idempotency.LookedUp
 	admitKey   string
 	untraced   bool      // another request of its job reports the span of this round trip
 	weight     int       // of the drafts
@@ -154,10 +153,9 @@ func (b *Broker) whole(j *Job) []*request {
 
 // complete chooses the script of a job's request, and makes it run once for its idempotency key, if there is one.
 func (b *Broker) complete(r *request, j *Job) {
+	r.print = j.Idempotency.Print
 	if idem := j.Idempotency; idem.Key != "" {
-		r.record, r.print, r.commits = b.RecordKey(idem, r.drafts[0].UserID), idem.Print, idem.First
-	} else {
-		r.lookedUp = idem.LookedUp
+		r.record, r.commits = b.RecordKey(idem, r.drafts[0].UserID), idem.First
 	}
 	switch {
 	case j.script != nil:

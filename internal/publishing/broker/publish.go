@@ -34,7 +34,8 @@ type Receipt struct {
 }
 
 // Idempotency makes a publish happen once. The zero value means that each call
-// is a separate publish.
+// is a separate publish. A Print without a Key says that Resume has found no earlier attempt, so the
+// publish never fails with ErrMayBeRetry.
 type Idempotency struct {
 	Client string // whose key it is: keys of different clients never meet
 	Key    string // as the client sent it
@@ -48,9 +49,6 @@ type Idempotency struct {
 	// fails. So RecordKey names a key that exists as soon as anything is published. Others
 	// may depend on that key after an outage, so it lives for at least a day.
 	First bool
-
-	// LookedUp says that Resume was called for a request without a Key, so it never fails with ErrMayBeRetry.
-	LookedUp bool
 }
 
 // RecordKey returns the Redis key that a publish with this idempotency key creates, in the

@@ -1,5 +1,5 @@
 -- The common script: publishes single notifications, each with or without an idempotency key. A row's record
--- is that of its key, and print is the fingerprint of its request. For lookedUp see retries.go.
+-- is that of its key, and print is the fingerprint of its request. A row with neither may be a retry (retries.go).
 --
 -- Returns what each.lua does. A row that the limit has not admitted has the line DENIED.
 
@@ -7,7 +7,7 @@
 --#include limit.lua if LIMITED
 --#settings LIMITED DENIED RECORD_LIFE
 --#keys record?
---#fields print? lookedUp:bool?
+--#fields print?
 
 local admitted = rowCount
 if LIMITED then
@@ -22,7 +22,7 @@ return publishEach(function(n, i)
     local line, isReplay = readRecord(n.record, n.print)
     return line, isReplay and n.record, RECORD_LIFE
   end
-  local result, online = announce(n, store(n, not (n.record or n.lookedUp)))
+  local result, online = announce(n, store(n, not (n.record or n.print)))
   if n.record then
     writeRecord(n.record, n.print, result, online, RECORD_LIFE)
   end

@@ -26,7 +26,7 @@ import (
 const retryWindow = 10 * time.Minute
 
 // ErrMayBeRetry means that nothing was published, because an unfinished request is for the same user. Call Resume, and
-// publish again with Idempotency.LookedUp.
+// publish again with Idempotency.Print.
 var ErrMayBeRetry = fmt.Errorf("broker: the request may be a retry: %w", redisx.ErrUnavailable)
 
 var (

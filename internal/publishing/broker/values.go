@@ -114,8 +114,6 @@ func (n row) Value(name string) string {
 		return redisx.Flag(d.Urgency == notify.UrgencyHigh)
 	case "print":
 		return r.print
-	case "lookedUp":
-		return redisx.Flag(r.lookedUp)
 	case "name":
 		return r.guards[n.i].field
 	case "fallback", "fallback2", "fallback3", "fallback4":
