@@ -213,7 +213,7 @@ func (p *Pulse) count(ctx context.Context, c *counter) (lost, empty bool) {
 	c.check = check{key: c.key, shard: shard, at: began}
 	c.confirmed = c.last
 
-	// The beat itself may have reconnected. A shard that failed before the next one would hold all messages.
+	// The beat itself may have reconnected. A shard that then rejected the next beat would hold all messages.
 	if p.isStale(c.check) {
 		p.Soon()
 	}

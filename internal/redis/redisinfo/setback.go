@@ -82,14 +82,17 @@ func (p *Pulse) covers(read time.Time) bool {
 	return true
 }
 
-// isStale reports whether a key's primary may have other data than at its last check. A primary that is merely down
-// is not stale, so that one shard of a Cluster does not stop the messages of the others.
+// isStale reports whether a key's primary may have other data than at its last check. A shard of a Cluster is not stale
+// while it is down, so that it does not stop the messages of the others.
 func (p *Pulse) isStale(c check) bool {
 	if c.unsettled || c.at.IsZero() {
 		return c.unsettled
 	}
 
-	return redisx.Shard(context.Background(), p.rdb, c.key) != c.shard || p.o.Reconnected(c.shard).After(c.at)
+	shard := redisx.Shard(context.Background(), p.rdb, c.key)
+	reconnected := p.o.Reconnected(shard)
+
+	return !reconnected.IsZero() && (shard != c.shard || reconnected.After(c.at))
 }
 
 // settle runs setback.lua, and pauses sending if any node has found that necessary. surviving is this node's running

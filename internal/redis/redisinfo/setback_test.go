@@ -406,6 +406,15 @@ func TestOneShardGoingBackPauses(t *testing.T) {
 		t.Error("a shard that is down holds the messages of the others")
 	}
 
+	// The shard responds once, and is down again before the next beat.
+	d.goBack()
+	await.True(t, "a read", func() bool { return a.rdb.Exists(t.Context(), a.current[0]).Err() == nil })
+	d.server.Kill()
+	a.beat(t.Context())
+	if !a.Checked() || a.Overdue() {
+		t.Error("a shard that has failed again holds the messages of the others")
+	}
+
 	d.goBack()
 	await.True(t, "the check", func() bool { return d.check(a) })
 	d.expectPauses(1)

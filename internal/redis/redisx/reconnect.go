@@ -4,10 +4,16 @@ import "time"
 
 // Reconnected returns when a server last began to respond on a new connection after an earlier one had ended, so that
 // it may have other data than before. A pool that only grows does not count. The time is recorded before any caller
-// gets a reply on that connection. shard is a result of Shard, and "" stands for all servers.
+// gets a reply on that connection. shard is a result of Shard, and "" stands for all servers. For a shard that accepts
+// no connections, the result is zero.
 func (c *Connector) Reconnected(shard string) (last time.Time) {
 	if shard != "" {
-		return c.server(shard).reconnectedAt()
+		server := c.server(shard)
+		if !server.well() {
+			return time.Time{}
+		}
+
+		return server.reconnectedAt()
 	}
 
 	c.mu.Lock()
