@@ -11,6 +11,9 @@ import (
 const (
 	// maxLoss is how far Redis may go back without a pause of sending.
 	maxLoss = 30 * time.Second
+	// minOverlap is how far the beats on a primary must be ahead to show that other nodes were running there. It is well
+	// above the few seconds by which the running times of two nodes can differ.
+	minOverlap = 15 * time.Second
 	// Once a primary has the beats of more than maxNodes nodes, those older than beatsKept are removed. That must be
 	// longer than any outage that a node sits through.
 	maxNodes  = 1000
@@ -24,7 +27,8 @@ var luaFiles embed.FS
 
 var (
 	lua = &redisx.Lua{Name: "pulse", Files: luaFiles, Defaults: redisx.Settings{
-		"MAX_LOSS": maxLoss.Milliseconds(), "MAX_NODES": maxNodes, "KEPT": beatsKept.Milliseconds(),
+		"MAX_LOSS": maxLoss.Milliseconds(), "MAX_STEP": maxStep.Milliseconds(), "MIN_OVERLAP": minOverlap.Milliseconds(),
+		"MAX_NODES": maxNodes, "KEPT": beatsKept.Milliseconds(),
 	}}
 
 	setbackScript = lua.Script("eval", "setback.lua")
@@ -101,23 +105,24 @@ func (p *Pulse) settle(ctx context.Context, c *counter, surviving int64) error {
 	limited, cancel := context.WithTimeout(ctx, p.o.Budget)
 	defer cancel()
 
-	ownLoss := c.confirmed - max(surviving, c.since)
+	missingFrom := max(surviving, c.since)
+	idle := time.Since(c.at)
 
-	// The data of release 0.14.0 has no mark, like an empty Redis, but it is older than this node's last beat. How
-	// much older is unknown, so only a loss as short as that of a crash is let through.
+	// A snapshot of release 0.14.0 has no beats, so only the age of its keys tells it from an empty Redis. The length of
+	// such a loss is unknown. Take it as long, unless this node has run for no longer than a crash can undo.
 	hasOldData := false
-	if surviving < c.since && ownLoss > maxStep.Milliseconds() {
+	if surviving < c.since && c.confirmed-c.since > maxStep.Milliseconds() {
 		age, err := p.o.DataAge(limited, redisx.Shard(limited, p.rdb, c.key))
 		if err != nil {
 			return err
 		}
 
-		hasOldData = age > time.Since(c.at)+maxLoss
+		hasOldData = age > idle+maxLoss
 	}
 
 	now := p.wallTime()
-	state := setbackFamily.Key(p.o.Keys, c.tag)
-	reply, err := setbackScript.Run(limited, p.rdb, []string{c.key, state}, p.node, now, c.confirmed, ownLoss, c.mark, hasOldData).Int64Slice()
+	keys := []string{c.key, setbackFamily.Key(p.o.Keys, c.tag)}
+	reply, err := setbackScript.Run(limited, p.rdb, keys, p.node, now, c.confirmed, missingFrom, idle.Milliseconds(), c.mark, hasOldData).Int64Slice()
 	if err != nil {
 		return err
 	}
@@ -136,6 +141,7 @@ func (p *Pulse) settle(ctx context.Context, c *counter, surviving int64) error {
 		}
 	}
 
+	// A node that is new or was cut off continues from the running time of the others. Its own beats begin there.
 	if running > c.confirmed+2*maxStep.Milliseconds() {
 		c.since = running
 	}

@@ -280,6 +280,25 @@ func TestWhichLossesPauseSending(t *testing.T) {
 			d.save()
 			return []*Pulse{b, a}
 		}},
+		{"a node that was cut off finds the snapshot long before the other", 1, func(d *deployment, a *Pulse) []*Pulse {
+			b := d.start()
+			d.save()
+			d.run(maxLoss-10*time.Second, a, b)
+			d.run(maxLoss-10*time.Second, a)
+			d.goBack()
+			d.run(time.Minute, b)
+			d.save()
+			return []*Pulse{a}
+		}},
+		{"a node that was cut off runs on the snapshot before the other notices", 1, func(d *deployment, a *Pulse) []*Pulse {
+			b := d.start()
+			d.save()
+			d.run(long, a)
+			d.goBack()
+			d.run(time.Minute, b)
+			d.save()
+			return []*Pulse{a}
+		}},
 		{"the same snapshot twice", 2, func(d *deployment, a *Pulse) []*Pulse {
 			b := d.start()
 			d.save()
@@ -348,6 +367,36 @@ func TestOnlyAFailoverToAStaleReplicaPauses(t *testing.T) {
 		d.beat(a)
 
 		d.expectPauses(pauses)
+	}
+}
+
+// The nodes that follow the failover lose nothing, and their beats survive.
+func TestNodesThatReturnFromAReplacedPrimaryPauseNothing(t *testing.T) {
+	t.Parallel()
+
+	for _, failover := range []time.Duration{4 * time.Second, 40 * time.Second} {
+		primary, replicas := redistest.StartReplicated(t, 1)
+		d := &deployment{t: t, server: replicas[0], url: primary.URL()}
+		follower, a, b := d.start(), d.start(), d.start()
+		d.run(time.Minute, follower, a, b)
+
+		promoted, key := replicas[0].Client(), b.current[0]
+		await.True(t, "the replica has the beats", func() bool {
+			return int64(promoted.ZScore(t.Context(), key, b.node).Val()) == b.counters[key].last
+		})
+
+		d.do("replicaof", "no", "one")
+		d.run(failover, a, b)
+		follower.rdb = promoted
+		d.run(time.Minute, follower, a, b)
+
+		a.rdb, b.rdb = promoted, promoted
+		d.run(2*pulseEvery, a, b, follower)
+
+		d.expectPauses(0)
+		if a.Losses() != 1 || b.Losses() != 1 {
+			t.Errorf("the nodes have reported %d and %d losses, want 1 each", a.Losses(), b.Losses())
+		}
 	}
 }
 
