@@ -58,7 +58,7 @@ func (d Discard) field() string {
 type State struct {
 	Paused     bool
 	RestoredAt int64 // the time of the restore that began the pause, in Unix ms; 0 for any other pause
-	WentBack   bool  // that restore was not made by Herald: a node has found that Redis has gone back
+	WentBack   bool  // a node has begun the pause because Redis went back; RestoredAt is then the time of that
 
 	version  string
 	discards map[Selector][]Discard

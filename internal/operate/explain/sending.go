@@ -15,7 +15,7 @@ type sendingPauses struct {
 	nodes, paused int
 	shared        bool // POST /sending/pause has paused all nodes
 	restored      bool // a restore has
-	wentBack      bool // that restore is a setback of Redis
+	wentBack      bool // a node has, because Redis went back; restored is set too
 }
 
 func (p *sendingPauses) add(a membership.Answer) {

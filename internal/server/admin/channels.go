@@ -44,7 +44,7 @@ type channelList struct {
 
 	SendingPaused bool `json:"sendingPaused,omitempty"` // the pause of all nodes, not a node's HERALD_SENDING
 	Restored      bool `json:"restored,omitempty"`      // a restore has begun that pause
-	WentBack      bool `json:"wentBack,omitempty"`      // that restore is a setback of Redis
+	WentBack      bool `json:"wentBack,omitempty"`      // a node has, because Redis went back; Restored is set too
 	Surging       bool `json:"surging,omitempty"`
 }
 
