@@ -7,9 +7,10 @@ import (
 
 	"herald/internal/app/config"
 	"herald/internal/base/input"
+	"herald/internal/inbox"
 	"herald/internal/net/fetch"
+	"herald/internal/queue/delayed"
 	"herald/internal/recipients"
-	"herald/internal/server/api"
 	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
@@ -44,16 +45,17 @@ func recipientsURL(s string) error {
 // Module implements Feature.
 func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 	if s.RecipientsURL != "" {
-		g.add(s.fetchedPreferences(g))
-	} else { // another node, or an earlier run, may have fetched preferences
-		g.add(api.FetchedPreferences(newLastFetched(g).forget, g.budget))
+		s.fetchPreferences(g)
 	}
+
+	// Even without the URL, another node or an earlier run may have fetched preferences.
+	g.add(module.Module{Erase: newLastFetched(g).forget})
 	g.add(s.quietHours(g))
 	return s.storedPreferences(g), nil
 }
 
-// fetchedPreferences sets g.directory.
-func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
+// fetchPreferences sets g.directory.
+func (s *recipientSettings) fetchPreferences(g *Gateway) {
 	client := fetch.New(fetch.Options{Token: s.RecipientsToken, Timeout: recipients.LongestRequest(s.RecipientsTimeout)})
 	known := cache.New(g.commands, recipientsNamespace, cacheOptions(g, recipientsCache(s.RecipientsTTL, s.RecipientsTimeout)))
 	g.add(cacheModule(g, "recipients", known, client))
@@ -69,8 +71,10 @@ func (s *recipientSettings) fetchedPreferences(g *Gateway) module.Module {
 	}, recipients.Options{
 		Cache: preferencesCache{known}, Last: newLastFetched(g).read, Timeout: s.RecipientsTimeout, Log: g.log,
 		Forgot: g.broker.Preferences().TellQuietChange, Late: g.broker.Preferences().HearQuietChange,
+		Erased: func(ctx context.Context, userID string) bool {
+			return delayed.While(inbox.Keys{Keyspace: g.keys}.State).Erased(ctx, g.shared, userID, g.budget)
+		},
 	})
-	return api.FetchedPreferences(g.directory.Forget, g.budget)
 }
 
 func recipientsCache(ttl, timeout time.Duration) cache.Options[recipients.Preferences] {

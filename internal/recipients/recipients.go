@@ -55,6 +55,8 @@ type Options struct {
 	Cache Cache
 	// Last returns what Cache has stored last for a user, however old it is, or nil. Optional.
 	Last func(ctx context.Context, userID string) (*Preferences, error)
+	// Erased reports whether a user who had a notification has been erased since. Optional, and only with Cache.
+	Erased func(ctx context.Context, userID string) bool
 	// Timeout limits one request to the backend, without the time that it is queued or that
 	// the cache takes. Default 500 ms.
 	Timeout time.Duration
@@ -127,7 +129,14 @@ func (d *Directory) Preferences(ctx context.Context, userID string) (Preferences
 // ForMessage is Preferences for a message that waits if it fails. The request then continues for the cache, even if many
 // others are late too.
 func (d *Directory) ForMessage(ctx context.Context, userID string) (Preferences, error) {
-	return d.get(ctx, userID, new(atomic.Bool), d.backend.lateForMessages)
+	p, err := d.get(ctx, userID, new(atomic.Bool), d.backend.lateForMessages)
+
+	// The request may have begun after the erasure had cleared the cache.
+	if d.o.Erased != nil && d.o.Erased(ctx, userID) {
+		_ = d.o.Cache.Delete(ctx, userID) // the cache logs its failures
+	}
+
+	return p, err
 }
 
 // Forget removes a user's preferences from the cache. It fails with redisx.ErrUnavailable.

@@ -1,9 +1,6 @@
 package api
 
 import (
-	"context"
-	"time"
-
 	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
@@ -21,14 +18,5 @@ func Cache(name string, stats func() cache.Stats) module.Module {
 			"hit": st.Hits, "stale": st.Stale, "miss": st.Misses, "wait": st.Waits, "load": st.Loads,
 			"load_error": st.LoadErrors, "redis_error": st.RedisErrors, "late": st.Late, "skipped": st.Skipped,
 		}, name)
-	}}
-}
-
-// FetchedPreferences erases the cached copy of a user's preferences.
-func FetchedPreferences(forget func(ctx context.Context, userID string) error, timeout time.Duration) module.Module {
-	return module.Module{Erase: func(ctx context.Context, userID string) error {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		return forget(ctx, userID)
 	}}
 }
