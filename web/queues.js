@@ -53,7 +53,7 @@ function note(problem) {
   if (recent.length) return 'A source is one kind in one workspace. The charts count each notification that has a fallback at the time when your backend sent it, even if its messages have not gone out yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
-  if (!flowsOf(queues).length) return 'These are retries, resends or messages that an older release has queued, which are not listed by source.';
+  if (!flowsOf(queues).length) return 'These are retries, resends, webhook events that wait for your endpoint, or messages that an older release has queued, which are not listed by source.';
   return 'Each queue’s ten largest sources. A source is one kind in one workspace, and the sources in a queue take turns.';
 }
 

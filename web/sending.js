@@ -82,7 +82,7 @@ function remainderText(left) {
   const queued = left.total
     ? `About ${plural(left.total, 'queued message')} from this source will still go out (${counts(left)}).`
     : 'No queued message from this source will go out.';
-  const unqueued = ` Up to ${plural(left.unqueued, 'other message')} from the last 24 hours will go out if not yet due or waiting in a digest.`;
+  const unqueued = ` Up to ${plural(left.unqueued, 'other message')} from the last 24 hours will go out if not yet due, in a digest or waiting for a retry.`;
 
   return [element('b', {}, queued), left.unqueued ? unqueued : ''];
 }

@@ -97,7 +97,7 @@ func (s *sendingSettings) Module(g *Gateway) (module.Module, error) {
 func (g *Gateway) sendingDeps() api.SendingDeps {
 	return api.SendingDeps{
 		NodePaused: g.cfg.sendingPaused(), Store: g.sending, Sources: g.flows, Fallback: g.fallback, Catalogue: g.broker.Preferences().Catalogue,
-		Log: g.log, Tell: g.tellSendingChanged, Troubles: g.troubles(),
+		Log: g.log, Tell: g.tellSendingChanged, Troubles: g.troubles(), Webhooks: g.webhooks,
 	}
 }
 

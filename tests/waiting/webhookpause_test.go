@@ -101,6 +101,19 @@ func (d deployment) expectWebhookStep(id, state, reason string) {
 	}
 }
 
+func (d deployment) awaitWaitingWebhooks(want int) {
+	d.t.Helper()
+
+	await.True(d.t, fmt.Sprint("GET /sending to count ", want, " webhooks"), func() bool {
+		var sending struct {
+			Channels map[string]struct{ Waiting int }
+		}
+		d.call("GET", "/sending", "").Decode(d.t, &sending)
+
+		return sending.Channels["webhook"].Waiting == want
+	})
+}
+
 func TestThePauseHoldsWebhookFallbacksAndChecksThemAgain(t *testing.T) {
 	t.Parallel()
 
@@ -119,13 +132,12 @@ func TestThePauseHoldsWebhookFallbacksAndChecksThemAgain(t *testing.T) {
 	e.expect(t, "notification.action")
 	d.expectWebhookStep(kept, "pending", "paused")
 
-	var sending struct {
-		Channels map[string]struct{ Waiting int }
-		Recent   []struct{ Kind string }
-	}
+	d.awaitWaitingWebhooks(5)
+
+	var sending struct{ Recent []struct{ Kind string } }
 	d.call("GET", "/sending", "").Decode(t, &sending)
 
-	if sending.Channels["webhook"].Waiting != 5 || len(sending.Recent) != 2 {
+	if len(sending.Recent) != 2 {
 		t.Errorf("GET /sending shows %+v", sending)
 	}
 
@@ -174,11 +186,14 @@ func TestThePauseHoldsWebhookFallbacksThatAreBeingRetried(t *testing.T) {
 	d.pass(2 * time.Second)
 
 	d.Hold()
+	d.awaitWaitingWebhooks(3)
+
 	e.rejectsFallbacks.Store(false)
 	d.clickButton()
 	d.notify(`"kind":"order","message":"third"`, byWebhook)
 	d.pass(site.RetryWithin)
 	e.expect(t, "notification.action")
+	d.awaitWaitingWebhooks(4)
 
 	if got := d.stepOf(first, "webhook"); got.State != "pending" || !strings.Contains(got.Detail, "has paused sending") {
 		t.Errorf("the timeline says: %+v", got)
@@ -194,6 +209,7 @@ func TestThePauseHoldsWebhookFallbacksThatAreBeingRetried(t *testing.T) {
 	e.rejectsFallbacks.Store(false)
 	d.pass(site.RetryWithin)
 	e.expect(t, "notification.action", "first", "second", "third")
+	d.awaitWaitingWebhooks(0)
 	d.expectWebhookStep(flood, "skipped", "discarded")
 }
 

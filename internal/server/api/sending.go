@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"herald/auth"
+	"herald/internal/channel/webhook"
 	"herald/internal/delivery"
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/delivery/sourcestats"
@@ -58,6 +59,7 @@ type SendingDeps struct {
 	Store      *sendcontrol.Store
 	Sources    *sourcestats.Counter
 	Fallback   *fallback.Fallback
+	Webhooks   *webhook.Sender // nil if this node has none
 	Catalogue  func() *recipients.Catalogue
 	Log        *slog.Logger
 	Troubles   delivery.Troubles
@@ -142,6 +144,16 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 		survey, err := d.Fallback.Survey(r.Context(), channel.Name)
 		if err != nil {
 			return nil, err
+		}
+
+		// A webhook fallback leaves the channel's queue for the outbox, where it is retried.
+		if channel.Name == notify.ViaWebhook && d.Webhooks != nil {
+			events, err := d.Webhooks.Waiting(r.Context())
+			if err != nil {
+				return nil, err
+			}
+
+			survey.Waiting += events
 		}
 
 		view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Sources: []sourceView{}}
