@@ -50,7 +50,7 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 	}
 
 	s.line("")
-	s.line("The sources with the most emails and push notifications in the last 24 hours, sent or not:")
+	s.line("The sources with the most messages in the last 24 hours, sent or not:")
 
 	digits := len(strconv.Itoa(recent[0].Count))
 	for _, source := range recent {

@@ -1,4 +1,4 @@
--- Stores a discard, which is the operator's order to skip the emails and push notifications for notifications that were
+-- Stores a discard, which is the operator's order to skip the messages, on all channels, for notifications that were
 -- published in a given period. Repeating a stored discard can extend its period, but never shortens it. The script
 -- works in a full Redis.
 --

@@ -70,8 +70,8 @@ func hashMessageID(id string) string { return hash(bareMessageID(id))[:8] }
 
 func bareMessageID(id string) string { return strings.ToLower(strings.Trim(id, "<> ")) }
 
-// notes holds the parsed contents of notesKey and summaryKey: which emails a user was sent, and which bounces and complaints came
-// back.
+// notes holds the parsed contents of notesKey and summaryKey: which emails a user was sent, and which bounces and
+// complaints came back.
 type notes struct {
 	mails      []mail // oldest first
 	untagged   []mail
@@ -247,7 +247,7 @@ func (s *Store) Erase(ctx context.Context, userID string) error {
 	err = s.pipeline(ctx, operation, func(p redisx.Pipeline) {
 		for note := range all {
 			if strings.HasPrefix(note, addressNote) || strings.HasPrefix(note, lastMailNote) {
-				p.ZRem(ctx, s.addressKey(strings.TrimSpace(note[len(addressNote):])), userID)
+				p.ZRem(ctx, s.addressKey(strings.Fields(note)[1]), userID)
 			}
 		}
 	})
