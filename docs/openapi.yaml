@@ -3379,7 +3379,7 @@ paths:
       tags: [Pausing and discarding]
       summary: Get the state of the sending queues
       description: |
-        Shows whether sending is paused, how many emails and push notifications are queued, and
+        Shows whether sending is paused, how many messages are queued on each channel, and
         which sources send the most. A *source* is one kind in one workspace, and the API calls
         sources `flows`. Use this route to find out what to [discard](pause-sending.md).
       security:
@@ -3417,8 +3417,8 @@ paths:
                   channels:
                     description: |
                       The queue of each channel, by the channel's name: `email`, `webpush`, `mobile`,
-                      `webhook` and your custom channels. The queue of `webhook` lacks the events
-                      that were already waiting for your endpoint.
+                      `webhook` and your custom channels. The `waiting` of `webhook` includes the events
+                      of all types that wait for your endpoint.
                     type: object
                     additionalProperties: { $ref: '#/components/schemas/SendingQueue' }
                   recent:
