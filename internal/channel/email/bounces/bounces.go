@@ -30,7 +30,7 @@ func (s *Store) addressKey(hash string) string { return addressFamily.Key(s.keys
 func (s *Store) notesKey(userID string) string { return notesFamily.Of(s.keys, userID) }
 
 // summaryKey returns the key of a sorted set that holds the notes which outlive those in notesKey: a lastMailNote for
-// each address, and the complaintNote. It expires summaryTTL after the last note.
+// each address, the firstMailNote and the complaintNote. It expires summaryTTL after the last note.
 func (s *Store) summaryKey(userID string) string { return summaryFamily.Of(s.keys, userID) }
 
 // lockKey returns the key that exists while a node acts on a user's events.
@@ -52,6 +52,8 @@ const (
 	// summaryTTL is how long an addressKey can list a user, so that Erase finds that key. An email to another user at
 	// the same address can renew the key just before the first user is old enough to be trimmed.
 	summaryTTL = 2 * complaintTTL
+	// neverTrimmed is added to the score of a note that must last as long as its key.
+	neverTrimmed = 100 * 365 * 24 * time.Hour
 
 	maxNotes   = 500
 	maxUsers   = 1000

@@ -35,12 +35,17 @@ func showNote(e keyschema.Entry) (any, error) {
 }
 
 func showSummary(e keyschema.Entry) (any, error) {
-	event := "last email to an address"
-	if e.Name == complaintNote {
+	event, at := "last email to an address", int64(e.Score)
+
+	switch e.Name {
+	case complaintNote:
 		event = "last complaint"
+	case firstMailNote:
+		event = "first email"
+		at -= neverTrimmed.Milliseconds()
 	}
 
-	return keyschema.Item{"event": event, "at": keyschema.Time(int64(e.Score))}, nil
+	return keyschema.Item{"event": event, "at": keyschema.Time(at)}, nil
 }
 
 func showStrike(e keyschema.Entry) (any, error) {

@@ -14,7 +14,7 @@ var (
 	})
 	summaryFamily = keyschema.Declare(keyschema.Family{
 		Name: "user:{id}:mailed1:last", Type: keyschema.ZSet, Ends: keyschema.AfterTime, Life: summaryTTL, OwnErase: true,
-		Doc:   "when the user was last emailed at each address, which is hashed, and when they last [complained](bounces.md) (ms)",
+		Doc:   "when the user was first emailed, when last at each address, which is hashed, and when they last [complained](bounces.md) (ms)",
 		Shows: keyschema.Each("emails", showSummary),
 	})
 	lockFamily = keyschema.Declare(keyschema.Family{

@@ -2,6 +2,7 @@ package bounces
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -159,6 +160,8 @@ type sentMails struct {
 	// untagged holds the hashed addresses that were sent an email without Herald's tag (see Deps.Tagged) within
 	// complaintTTL.
 	untagged map[string]bool
+	// expired holds the users who were sent an email whose record has expired.
+	expired map[string]bool
 }
 
 type ownedMail struct {
@@ -189,8 +192,10 @@ func (s sentMails) claim(r *report) bool {
 
 	_, unrecorded := s.byID[[2]string{r.mailbox.address, ""}]
 
-	// A complaint can be about an email whose record has expired.
-	return (unrecorded || r.Complaint) && ourMessageID.MatchString(bareMessageID(r.MessageID))
+	hasExpired := func(user redis.Z) bool { return s.expired[fmt.Sprint(user.Member)] }
+	mayBeExpired := r.Complaint && slices.ContainsFunc(r.mailbox.users, hasExpired)
+
+	return (unrecorded || mayBeExpired) && ourMessageID.MatchString(bareMessageID(r.MessageID))
 }
 
 // readMessageIDs reads the records of the emails that were sent to the mailboxes' users. Only an event that has
@@ -201,7 +206,7 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 	})
 	userIDs := slices.Collect(maps.Keys(byUser(mailboxes)))
 
-	sent := sentMails{byID: map[[2]string]ownedMail{}, untagged: map[string]bool{}}
+	sent := sentMails{byID: map[[2]string]ownedMail{}, untagged: map[string]bool{}, expired: map[string]bool{}}
 	for batch := range slices.Chunk(userIDs, concurrentUsers) {
 		reads := make([]func() *notes, len(batch))
 		err := s.pipeline(ctx, "read the notes about emails", func(p redisx.Pipeline) {
@@ -222,6 +227,8 @@ func (s *Store) readMessageIDs(ctx context.Context, mailboxes []*mailbox) (sentM
 }
 
 func (s sentMails) add(userID string, n *notes) {
+	s.expired[userID] = n.hasExpiredMails()
+
 	for m, id := range n.messageIDs {
 		s.byID[[2]string{m.address, id}] = ownedMail{userID, m}
 	}

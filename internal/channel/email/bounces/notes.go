@@ -32,7 +32,9 @@ const (
 	addressNote = "a "
 	// lastMailNote is followed by the hash of an address, and by tagSuffix if the email had a tag. It is in summaryKey,
 	// and its score is the time of the last such email.
-	lastMailNote  = "l "
+	lastMailNote = "l "
+	// firstMailNote is in summaryKey. Its score is the time of the user's first email plus neverTrimmed.
+	firstMailNote = "first"
 	liftedNote    = "lifted"
 	complaintNote = "complaint"
 )
@@ -128,6 +130,13 @@ func (n *notes) mailsTo(address string) []mail {
 
 func (n *notes) has(note string) bool { return n.times[note] != 0 }
 
+// hasExpiredMails reports whether the user was sent an email whose note has expired.
+func (n *notes) hasExpiredMails() bool {
+	first := time.UnixMilli(n.times[firstMailNote]).Add(-neverTrimmed)
+
+	return n.has(firstMailNote) && time.Since(first) > noteTTL
+}
+
 // canBounce reports whether the user was emailed at a hashed address within noteTTL.
 func (n *notes) canBounce(address string) bool {
 	return n.times[addressNote+address] > time.Now().UnixMilli()
@@ -199,6 +208,7 @@ func (s *Store) Sending(ctx context.Context, userID, address, messageID string, 
 	}
 
 	erased, err := s.writeOrErase(ctx, userID, added, func(p redisx.Pipeline) {
+		p.ZAddNX(ctx, s.summaryKey(userID), dated(firstMailNote, at.Add(neverTrimmed)))
 		addAndTrim(ctx, p, s.summaryKey(userID), maxNotes, summaryTTL, dated(lastMail, at))
 		addAndTrim(ctx, p, s.addressKey(m.address), maxUsers, complaintTTL, dated(userID, at))
 		if s.d.Sender != "" {
