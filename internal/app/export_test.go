@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"herald/hub"
+	"herald/internal/recipients"
 	"herald/internal/server/api/module"
 )
 
@@ -65,4 +66,9 @@ func (g *Gateway) Subscribed() bool { return g.broker.Bus().Hears() }
 func (g *Gateway) AllLive(userID string) bool {
 	views := g.hub.Views(userID)
 	return len(views) > 0 && !slices.ContainsFunc(views, func(v hub.View) bool { return !v.Live })
+}
+
+// FetchForMessage fetches a user's preferences as a fallback does.
+func (g *Gateway) FetchForMessage(ctx context.Context, userID string) (recipients.Preferences, error) {
+	return g.directory.ForMessage(ctx, userID)
 }

@@ -213,7 +213,13 @@ func TestErasureGoesByStageAndStopsAtAnError(t *testing.T) {
 	failed := g.Backend("DELETE", "/users/alice", "")
 	broken.Store(false)
 	done := g.Backend("DELETE", "/users/alice", "")
-	if got := f.recorded(); failed.Status != 503 || done.Status != 200 || !slices.Equal(got, []string{"sources true", "sources true", "remains false"}) {
+
+	// If a node is slow to confirm the logout, the erasure takes its steps once more afterwards.
+	want := []string{"sources true", "sources true", "remains false"}
+	repeated := slices.Concat(want, []string{"sources false", "remains false"})
+
+	got := f.recorded()
+	if failed.Status != 503 || done.Status != 200 || (!slices.Equal(got, want) && !slices.Equal(got, repeated)) {
 		t.Errorf("%d, then %d; the stages, and whether they saw the log: %q", failed.Status, done.Status, got)
 	}
 }

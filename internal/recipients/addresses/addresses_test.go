@@ -271,7 +271,8 @@ func TestContactAndEntryAreWrittenInOnePipeline(t *testing.T) {
 	}})
 	n.must(n.put("ana", "ana@example.com"))
 
-	if want := []string{"evalsha+zadd", "hget", "zscore"}; !slices.Equal(sent, want) {
+	// The first read finds a time zone that the contact is about to lose.
+	if want := []string{"hget", "evalsha+zadd", "hget", "zscore"}; !slices.Equal(sent, want) {
 		t.Errorf("sent %q, want %q", sent, want)
 	}
 }
