@@ -70,11 +70,11 @@ func (s *clockSite) awaitBroadcast(id string) {
 
 // writeEverything makes each kind of write. Messages that should stay in ana's inbox contain the round's name.
 func (s *clockSite) writeEverything(round string) {
-	stopped := sendcontrol.Stopped{Store: sendcontrol.New(s.rdb, redisx.Keyspace{}, time.Minute, nil)}
+	sending := sendcontrol.New(s.rdb, redisx.Keyspace{}, time.Minute, nil)
 
-	unstopped := stopped.Add(s.t.Context(), "ana", "email/1", 30*keyschema.Day) // only a repair writes this key
-	if unstopped != nil {
-		s.t.Fatal(unstopped)
+	stopErr := sending.Stop(s.t.Context(), "ana", "email/1", 30*keyschema.Day) // only a repair writes this key
+	if stopErr != nil {
+		s.t.Fatal(stopErr)
 	}
 
 	t, g := s.t, s.g

@@ -82,7 +82,7 @@ func (s *fallbackSettings) Module(g *Gateway) (module.Module, error) {
 	g.fallback = fallback.New(g.shared, d, fallback.Options{
 		Keys: g.keys, Log: g.log, History: g.history, Troubled: g.troubleChanged, Paused: g.cfg.sendingPaused(),
 		Held: g.sending.MustHold, Discarded: g.sending.Discarded, FloodLimit: s.flood, QuietSummary: s.QuietSummary,
-		Kept: g.keptHistory, LogLength: g.logLength, Stopped: &sendcontrol.Stopped{Store: g.sending, Keys: g.keys},
+		Kept: g.keptHistory, LogLength: g.logLength, Stops: g.sending,
 		Queue: delayed.Options{Budget: g.budget, Log: g.log, Turn: g.members.Turn, Added: g.members.Signal},
 	})
 

@@ -89,8 +89,8 @@ type Options struct {
 	// Discarded reports whether the operator has discarded the messages of the notification with a frame.
 	// locked is set for an e-mail that its reader cannot turn off. Optional.
 	Discarded func(ctx context.Context, frame string, locked bool) (bool, error)
-	// Stopped has the messages that the repair after a restore has stopped. Optional.
-	Stopped *sendcontrol.Stopped
+	// Stops has the messages that the repair after a restore has stopped. Optional.
+	Stops *sendcontrol.Store
 	// FloodLimit bounds the e-mails that a reader gets of one workspace and kind. The rest join a digest. Default: none.
 	FloodLimit limiter.Limit
 
@@ -200,7 +200,7 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 	f.sources = sendpolicy.FactLoader{
 		Inbox: f.boxes, Preferences: f.preferences, Workspaces: workspaces.New(rdb, o.Keys, f.budget), InAudience: d.InAudience,
 		Kept: o.Kept, LogLength: o.LogLength, QuietSummary: o.QuietSummary, Channels: d.Channels,
-		Discarded: o.Discarded, Stopped: o.Stopped, Flood: sendcontrol.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
+		Discarded: o.Discarded, Stops: o.Stops, Flood: sendcontrol.NewFloodLimit(rdb, o.Keys, f.budget, o.FloodLimit),
 		Fetch: d.Preferences, Windows: f.windows,
 		Served: func(ctx context.Context, name string) (bool, error) { return named(f.channels, name).queue.Served(ctx) },
 	}

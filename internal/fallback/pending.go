@@ -188,5 +188,5 @@ func (f *Fallback) stop(ctx context.Context, it *sendpolicy.Item) error {
 		return err
 	}
 
-	return f.sources.Stopped.Add(ctx, it.UserID, it.MessageName(), f.boxes.Stored())
+	return f.sources.Stops.Stop(ctx, it.UserID, it.MessageName(), f.boxes.Stored())
 }

@@ -76,6 +76,7 @@ type Store struct {
 
 	// Static after construction.
 	rdb     redisx.Commands
+	keys    redisx.Keyspace
 	budget  time.Duration
 	changed func(paused bool)
 
@@ -94,7 +95,7 @@ type Store struct {
 // New returns a Store. budget is the timeout of one call to Redis. changed is called when this node learns that a pause
 // has begun or ended. It must not block, and may be nil.
 func New(rdb redisx.Commands, keys redisx.Keyspace, budget time.Duration, changed func(paused bool)) *Store {
-	s := &Store{rdb: rdb, key: stateFamily.Key(keys), budget: budget, changed: changed}
+	s := &Store{rdb: rdb, keys: keys, key: stateFamily.Key(keys), budget: budget, changed: changed}
 	s.checked.Store(new(time.Time))
 
 	return s

@@ -10,9 +10,9 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// The repair after a restore stops messages without taking them out of their queues, groups and digests. It notes them
-// among their users' keys, and the sender skips them when their turn comes. So that other messages need no lookup, the
-// state has the newest notification that may be among them.
+// The repair after a restore stops messages without taking them out of their queues, groups and digests. It adds each
+// message to a set of its user, and the sender skips the message when its turn comes. The state has the highest
+// notification ID that a repair may have stopped, so the messages of newer notifications need no lookup.
 
 var stoppedFamily = keyschema.Declare(keyschema.Family{
 	Name: "user:{id}:stopped1", Type: keyschema.Set, Ends: keyschema.WithLog,
@@ -23,29 +23,24 @@ var stoppedFamily = keyschema.Declare(keyschema.Family{
 // stoppedField is the field of the state's hash that holds State.stoppedUpTo.
 const stoppedField = "stoppedUpTo"
 
-// Stopped has the messages that repairs have stopped. A message is named by any text that is unique for its user.
-type Stopped struct {
-	Store *Store
-	Keys  redisx.Keyspace
-}
-
-// Begin must be called before Add. upTo is at least the ID of each notification whose messages will be stopped.
-func (s Stopped) Begin(ctx context.Context, upTo notify.ID) error {
-	state, err := s.Store.Refresh(ctx)
+// BeginStops must be called before Stop. upTo is at least the ID of each notification whose messages will be stopped.
+func (s *Store) BeginStops(ctx context.Context, upTo notify.ID) error {
+	state, err := s.Refresh(ctx)
 	if err != nil {
 		return err
 	}
 
-	err = s.Store.rdb.HSet(ctx, s.Store.key, stoppedField, int64(max(upTo, state.stoppedUpTo)), "version", rand.Text()).Err()
+	err = s.rdb.HSet(ctx, s.key, stoppedField, int64(max(upTo, state.stoppedUpTo)), "version", rand.Text()).Err()
 
 	return redisx.Wrap("stop messages", err)
 }
 
-// Add notes a message, for as long as the retention keeps its notification.
-func (s Stopped) Add(ctx context.Context, userID, message string, retention time.Duration) error {
-	key := stoppedFamily.Of(s.Keys, userID)
+// Stop notes a message for as long as the retention keeps its notification. message is any name that is unique for
+// the user.
+func (s *Store) Stop(ctx context.Context, userID, message string, retention time.Duration) error {
+	key := stoppedFamily.Of(s.keys, userID)
 
-	_, err := redisx.Pipelined(ctx, s.Store.rdb, func(p redisx.Pipeline) error {
+	_, err := redisx.Pipelined(ctx, s.rdb, func(p redisx.Pipeline) error {
 		p.SAdd(ctx, key, message)
 		redisx.Renew(ctx, p, key, stoppedFamily.Lifetime(retention))
 
@@ -55,17 +50,17 @@ func (s Stopped) Add(ctx context.Context, userID, message string, retention time
 	return redisx.Wrap("stop a message", err)
 }
 
-// Has reports whether a message about the notification id was stopped.
-func (s Stopped) Has(ctx context.Context, userID string, id notify.ID, message string) (bool, error) {
-	state, err := s.Store.current(ctx)
+// Stopped reports whether a message about the notification id was stopped.
+func (s *Store) Stopped(ctx context.Context, userID string, id notify.ID, message string) (bool, error) {
+	state, err := s.current(ctx)
 	if err != nil || id > state.stoppedUpTo {
 		return false, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, s.Store.budget)
+	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 
-	stopped, err := s.Store.rdb.SIsMember(ctx, stoppedFamily.Of(s.Keys, userID), message).Result()
+	stopped, err := s.rdb.SIsMember(ctx, stoppedFamily.Of(s.keys, userID), message).Result()
 
 	return stopped, redisx.Wrap("look for a stopped message", err)
 }

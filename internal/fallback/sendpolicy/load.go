@@ -43,7 +43,7 @@ type FactLoader struct {
 	Channels     []delivery.Channel   // the channels that this node has configured
 	Workspaces   *workspaces.Store
 	Discarded    func(ctx context.Context, frame string, locked bool) (bool, error)
-	Stopped      *sendcontrol.Stopped
+	Stops        *sendcontrol.Store
 	Flood        *sendcontrol.FloodLimit
 	InAudience   func(ctx context.Context, userID, broadcastID string) (bool, error)
 	// NoReceiver reports whether the user has no device or address on a channel. Only forecasts need it, because the

@@ -23,12 +23,12 @@ func (it *Item) MessageName() string {
 // loadStopped marks the items whose messages the repair after a restore has stopped. A resend has a name of its own, so
 // it is not affected.
 func (s *FactLoader) loadStopped(ctx context.Context, items []*Item) (err error) {
-	if s.Stopped == nil {
+	if s.Stops == nil {
 		return nil
 	}
 
 	for _, it := range items {
-		it.Stopped, err = s.Stopped.Has(ctx, it.UserID, it.publishID(), it.MessageName())
+		it.Stopped, err = s.Stops.Stopped(ctx, it.UserID, it.publishID(), it.MessageName())
 		if err != nil {
 			return err
 		}

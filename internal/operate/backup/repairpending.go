@@ -127,9 +127,7 @@ const concurrentStops = 32
 func (r *Repair) Stop(ctx context.Context, stops *Stops) error {
 	b := r.b
 
-	stopped := sendcontrol.Stopped{Store: sendcontrol.New(b.rdb, b.o.Keys, b.o.Budget, nil)}
-
-	err := stopped.Begin(ctx, notify.ID(r.since))
+	err := sendcontrol.New(b.rdb, b.o.Keys, b.o.Budget, nil).BeginStops(ctx, notify.ID(r.since))
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"herald/internal/delivery"
-	"herald/internal/delivery/sendcontrol"
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/notify"
@@ -319,7 +318,7 @@ func (e *Explainer) factLoader(f *facts) *sendpolicy.FactLoader {
 	}
 	if e.Sending != nil {
 		s.Discarded = e.Sending.Discarded
-		s.Stopped = &sendcontrol.Stopped{Store: e.Sending, Keys: e.Keys}
+		s.Stops = e.Sending
 	}
 	if e.Broadcasts != nil {
 		s.InAudience = e.Broadcasts.Reaches
