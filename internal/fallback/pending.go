@@ -161,16 +161,17 @@ func (l *Lister) candidates(ctx context.Context, candidates []*sendpolicy.Candid
 	return nil
 }
 
-// waitingReceivers returns the receivers that wait for a retry, or everyReceiver if there was no attempt.
-func waitingReceivers(it *sendpolicy.Item) (receivers []string) {
+// waitingReceivers returns the records of the receivers that wait for a retry. If there was no attempt, it returns one
+// empty record, which stands for all receivers.
+func waitingReceivers(it *sendpolicy.Item) (receivers []inbox.Delivery) {
 	for _, d := range it.Receipt.Deliveries {
 		if d.Via() == it.Channel.Name && d.Outcome == inbox.DeliveryWaiting {
-			receivers = append(receivers, d.Subscription)
+			receivers = append(receivers, d)
 		}
 	}
 
 	if receivers == nil {
-		return everyReceiver
+		return []inbox.Delivery{{}}
 	}
 
 	return receivers
@@ -180,7 +181,7 @@ func waitingReceivers(it *sendpolicy.Item) (receivers []string) {
 func (f *Fallback) stop(ctx context.Context, it *sendpolicy.Item) error {
 	err := f.d.WriteThrough(ctx, it.UserID, func() {
 		for _, receiver := range waitingReceivers(it) {
-			d := inbox.Delivery{Subscription: receiver, Outcome: inbox.DeliveryGivenUp, Detail: delivery.StoppedByRepair}
+			d := inbox.Delivery{Subscription: receiver.Subscription, Host: receiver.Host, Outcome: inbox.DeliveryGivenUp, Detail: delivery.StoppedByRepair}
 			f.report(ctx, it.Channel.Name, it.UserID, it.ID, it.Resend, inbox.Record{Delivery: d})
 		}
 	})

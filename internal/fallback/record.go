@@ -80,7 +80,8 @@ func (f *Fallback) record(ctx context.Context, verdicts []*sendpolicy.Verdict, o
 		}
 
 		f.journal(it, o, list)
-		if len(list) > 0 && !it.Replaced() {
+		lacksDevice := it.Channel.Several && o.report != nil && o.report.Subscription == "" // receipts list pushes by device
+		if len(list) > 0 && !it.Replaced() && !lacksDevice {
 			f.warnUnrecorded(followup.UntilStored(ctx, func() error { return f.boxes.Reached(ctx, it.UserID, it.ID, list...) }))
 		}
 
