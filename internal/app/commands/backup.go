@@ -13,7 +13,6 @@ import (
 	"herald/internal/inbox"
 	"herald/internal/operate/backup"
 	"herald/internal/operate/retention"
-	"herald/internal/redis/box"
 	"herald/internal/redis/redisx"
 )
 
@@ -202,16 +201,8 @@ func (b *Backup) Export(ctx context.Context, w io.Writer) (backup.Exported, erro
 		return backup.Exported{}, err
 	}
 
-	if b.data.ForRepair && b.cfg.Data != "" && box.IsIncomplete(b.cfg.Data) {
-		b.warn("this data is incomplete, so a repair from it stops no pending message")
-	} else if b.data.ForRepair {
-		gateway, err := b.openGateway()
-		if err != nil {
-			return backup.Exported{}, err
-		}
-		defer gateway.Close()
-
-		b.data.ListPending = gateway.EachPending
+	if b.data.ForRepair {
+		return b.exportForRepair(ctx, w)
 	}
 
 	return b.data.Export(ctx, w)

@@ -9,11 +9,36 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/plural"
+	"herald/internal/delivery/sendcontrol"
 	"herald/internal/operate/backup"
+	"herald/internal/redis/box"
 )
 
 // ForRepair makes Export add the records that Repair needs.
 func (b *Backup) ForRepair() { b.data.ForRepair = true }
+
+// exportForRepair lists what is pending only if the data is complete, because a repair stops whatever the list lacks.
+func (b *Backup) exportForRepair(ctx context.Context, w io.Writer) (backup.Exported, error) {
+	sending, err := sendcontrol.New(b.rdb, b.cfg.Keyspace(), backupBudget, nil).Refresh(ctx)
+	if err != nil {
+		return backup.Exported{}, err
+	}
+
+	if sending.WentBack || (b.cfg.Data != "" && box.IsIncomplete(b.cfg.Data)) {
+		b.warn("this data is incomplete, so a repair from it stops no pending message")
+		return b.data.Export(ctx, w)
+	}
+
+	gateway, err := b.openGateway()
+	if err != nil {
+		return backup.Exported{}, err
+	}
+	defer gateway.Close()
+
+	b.data.ListPending = gateway.EachPending
+
+	return b.data.Export(ctx, w)
+}
 
 // RepairOptions are the flags of a repair.
 type RepairOptions struct {

@@ -117,6 +117,10 @@ func (r *Repair) plan(ctx context.Context, hasMarks bool) error {
 	if !hasMarks || since == 0 { // the time of the restore is unknown, but the export usually comes before it
 		since = r.exportedAt
 	}
+	if sending.WentBack { // the gateways have gone on with this data, perhaps long before the export
+		since = min(since, sending.RestoredAt)
+	}
+
 	started := membership.MayHaveStarted(ctx, b.rdb, b.o.Keys, time.UnixMilli(since))
 	r.since = since
 	r.Started = started
