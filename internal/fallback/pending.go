@@ -3,7 +3,6 @@ package fallback
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"herald/internal/delivery"
 	"herald/internal/delivery/unsent"
@@ -146,19 +145,46 @@ func (l *Lister) entry(ctx context.Context, e delayed.Entry) error {
 
 func (l *Lister) candidates(ctx context.Context, candidates []*sendpolicy.Candidate) error {
 	for _, c := range candidates {
-		err := l.f.sources.Pending(ctx, c, func(it *sendpolicy.Item, reached []string) {
+		items, err := l.f.sources.Pending(ctx, c)
+		if err != nil {
+			return err
+		}
+
+		for _, it := range items {
 			l.visit(unsent.Item{
-				Kind: unsent.Message, UserID: it.UserID, ID: it.MessageName(), Progress: strings.Join(reached, ", "),
+				Kind: unsent.Message, UserID: it.UserID, ID: it.MessageName(), Progress: c.Progress(it),
 				Created: max(int64(it.ID), it.Resend), Channel: it.Channel.Name, Failures: len(waitingReceivers(it)),
 				Stop: func(ctx context.Context) error { return l.f.stop(ctx, it) },
 			})
-		})
+		}
+
+		err = l.countedEvents(ctx, c, items)
 		if err != nil {
 			return err
 		}
 	}
 
 	return nil
+}
+
+// countedEvents lists the events that a long group only counts, and that lie between its pending ones. A backup may
+// still store them, and must not take them for sent.
+func (l *Lister) countedEvents(ctx context.Context, c *sendpolicy.Candidate, pending []*sendpolicy.Item) error {
+	if len(pending) < 2 || pending[0].Event.Recent { // only a group has several items
+		return nil
+	}
+
+	oldest, newest := pending[0], pending[len(pending)-1]
+
+	ids, err := l.f.boxes.CountedEvents(ctx, oldest.UserID, oldest.InboxID)
+	for _, id := range ids {
+		if oldest.Event.ID < id && id < newest.Event.ID {
+			name := (&sendpolicy.Item{ID: id, Channel: oldest.Channel}).MessageName()
+			l.visit(unsent.Item{Kind: unsent.Message, UserID: oldest.UserID, ID: name, Progress: c.Progress(oldest)})
+		}
+	}
+
+	return err
 }
 
 // waitingReceivers returns the records of the receivers that wait for a retry. If there was no attempt, it returns one

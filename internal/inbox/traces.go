@@ -42,6 +42,19 @@ func (g *Group) tracedMatches(sel *notify.Selection) (matches []Match, complete 
 	return matches, traces >= g.Forgotten
 }
 
+// CountedEvents returns the events of a group that it no longer stores, and that have left a trace.
+func (b *Boxes) CountedEvents(ctx context.Context, userID string, item notify.ID) (ids []notify.ID, _ error) {
+	g, err := b.readGroup(ctx, &operation{b: b, userID: userID, id: item, withTraces: true})
+
+	for _, member := range g.members {
+		if trace := tracePattern.FindStringSubmatch(member); trace != nil {
+			ids = append(ids, idIn(trace[1]))
+		}
+	}
+
+	return ids, err
+}
+
 // originOfTrace returns the first event of the group that has a trace of the given event, or 0. It scans the user's
 // changes in pages, because an index of the traces would nearly double their memory.
 func (b *Boxes) originOfTrace(ctx context.Context, userID string, id notify.ID) (notify.ID, error) {

@@ -35,7 +35,8 @@ type Item struct {
 	Channel  string // of a message
 	Failures int    // how many entries Stop adds to the channel's list of failures
 
-	// Stop keeps the item from being sent. It is safe to repeat.
+	// Stop keeps the item from being sent. It is safe to repeat. It is nil for an event that its group only counts,
+	// which is sent only together with the events that the group stores.
 	Stop func(context.Context) error
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"herald/internal/inbox"
 )
@@ -37,9 +38,9 @@ func (s *FactLoader) loadStopped(ctx context.Context, items []*Item) (err error)
 	return nil
 }
 
-// Pending calls visit for each of the candidate's items that may still get a message. It ignores preferences and
-// addresses, which can change until then. reached names the receivers that have the item's message already.
-func (s *FactLoader) Pending(ctx context.Context, c *Candidate, visit func(it *Item, reached []string)) error {
+// Pending returns the candidate's items that may still get a message, oldest first. It ignores preferences and
+// addresses, which can change until then.
+func (s *FactLoader) Pending(ctx context.Context, c *Candidate) ([]*Item, error) {
 	items := slices.DeleteFunc(slices.Clone(c.items), func(it *Item) bool { return !it.needed() })
 	for _, it := range items {
 		it.lockedChannel = s.Preferences.Catalogue().Locks(it.Kind, it.Channel.Name)
@@ -47,24 +48,22 @@ func (s *FactLoader) Pending(ctx context.Context, c *Candidate, visit func(it *I
 
 	err := errors.Join(s.loadStopped(ctx, items), s.loadDiscards(ctx, items))
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	for _, it := range items {
+	return slices.DeleteFunc(items, func(it *Item) bool {
 		isAwaited := it.due || it.pending
-		if c.Trigger == Resent { // it only shows a group's other events
+		if c.Trigger == Resent { // a resend merely shows the group's other events
 			isAwaited = it.ID == c.ID
 		}
 
-		if isAwaited && it.needed() {
-			visit(it, c.reached(it))
-		}
-	}
-
-	return nil
+		return !isAwaited || !it.needed()
+	}), nil
 }
 
-func (c *Candidate) reached(it *Item) (receivers []string) {
+// Progress names the receivers that have an item's message already.
+func (c *Candidate) Progress(it *Item) string {
+	var receivers []string
 	for _, d := range it.Receipt.Deliveries {
 		if d.Via() == c.Channel.Name && d.Outcome == inbox.DeliverySent && d.At > it.Resend {
 			receivers = append(receivers, "to "+d.Subscription)
@@ -78,5 +77,5 @@ func (c *Candidate) reached(it *Item) (receivers []string) {
 
 	slices.Sort(receivers)
 
-	return receivers
+	return strings.Join(receivers, ", ")
 }

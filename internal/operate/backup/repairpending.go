@@ -93,9 +93,11 @@ func (r *Repair) PlanStops(ctx context.Context, list Lister, keepScheduled bool)
 
 		seen[it.Name] = true
 		progress, inFile := r.pending[it.Name]
+
+		// A gateway on the restored data goes on with a broadcast even during a pause, so its progress proves nothing.
 		continued := it.Kind == unsent.Broadcast && it.Progress != "" && r.Started
 
-		if (inFile && (progress == it.Progress || continued)) || (keepScheduled && isScheduled(it)) {
+		if it.Stop == nil || (inFile && (progress == it.Progress || continued)) || (keepScheduled && isScheduled(it)) {
 			delete(lost, it.Name)
 			return
 		}
@@ -106,7 +108,7 @@ func (r *Repair) PlanStops(ctx context.Context, list Lister, keepScheduled bool)
 		}
 	})
 
-	// A gateway may have sent what is missing now.
+	// Once a gateway has sent from the restored data, an item may be missing there because it has gone out.
 	if !r.Started || r.paused {
 		stops.Lost = slices.SortedFunc(maps.Keys(lost), func(a, b unsent.Name) int {
 			return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.UserID, b.UserID), cmp.Compare(a.ID, b.ID))
