@@ -13,9 +13,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"herald/internal/delivery/sendcontrol"
+	"herald/internal/redis/redisx"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
 	"herald/internal/testing/mailtest"
@@ -249,10 +252,17 @@ func (m *mailroom) expectNothingTwice() {
 		t.Errorf("%d failures are listed, want %d: %v", len(page.Failures), stoppedMessages, page)
 	}
 
-	for user, state := range map[string]string{"single": "failed", "recalledlater": "failed", "webhook": "failed", "later": "pending"} {
+	for user, state := range map[string]string{"single": "failed", "recalledlater": "failed", "webhook": "failed", "push": "failed", "later": "pending"} {
 		timeline := m.call("GET", "/users/"+user+"/timeline", "")
 		if !strings.Contains(timeline, `"state":"`+state) || strings.Contains(timeline, "exhausted") {
 			t.Errorf("the message of %s is not %s: %s", user, state, timeline)
+		}
+	}
+
+	// A push that was never attempted has no device, and its failure must not be taken for a webhook's.
+	for _, user := range []string{"push", "mobile"} {
+		if receipt := m.call("GET", m.path(user), ""); strings.Contains(receipt, `"outcome":"given_up"`) {
+			t.Errorf("the receipt of %s has a record without a device: %s", user, receipt)
 		}
 	}
 
@@ -428,6 +438,143 @@ func TestIntegrationOnlyDescendingDataStopsMessagesOnYourOwnRedis(t *testing.T) 
 	command(t, backup.env, 1, "was emptied", "import", "--repair", emptied.export())
 }
 
+// goBack stores the pause with which a running gateway responds to a Redis that has gone back.
+func (r *reminders) goBack() {
+	check(r.t, sendcontrol.New(r.redis.Client(), redisx.Keyspace{}, time.Minute, nil).PauseAfterSetback(r.t.Context(), "0", 1))
+}
+
+func (r *reminders) expectScheduled(want map[string]int64) {
+	r.t.Helper()
+
+	for user, n := range want {
+		if got := r.redis.Client().HLen(r.t.Context(), "user:{"+user+"}:scheduled").Val(); got != n {
+			r.t.Errorf("%s has %d scheduled notifications, want %d", user, got, n)
+		}
+	}
+}
+
+func TestIntegrationARepairTellsACanceledReminderFromAnErasure(t *testing.T) {
+	t.Parallel()
+
+	// Only Ana has any other data.
+	original := startReminders(t)
+	g := gatewaytest.Start(t, original.env...)
+	g.Publish("ana", `{}`)
+
+	schedule := func(user string) (cancellation string) {
+		response := backend(t, g, "POST", "/notify", `{"userId":"`+user+`","message":{},"delay":"1h"}`)
+
+		return "DELETE /scheduled/" + step(t, response, `"scheduled":"([^"]+)"`)
+	}
+	cancellations := []string{schedule("bo"), schedule("cy"), schedule("erased")}
+	g.Stop()
+
+	restored := original.snapshot()
+	original.run(append(cancellations, "DELETE /users/erased")...)
+	newer := original.export()
+
+	command(t, restored.env, 0, " 1 erasure", "import", "--repair", "--keep-scheduled", newer)
+	restored.expectScheduled(map[string]int64{"bo": 1, "cy": 1, "erased": 0})
+
+	command(t, restored.env, 0, " 2 scheduled notifications ", "import", "--repair", newer)
+	restored.expectScheduled(map[string]int64{"bo": 0, "cy": 0})
+}
+
+func TestIntegrationARepairAfterRedisHasGoneBack(t *testing.T) {
+	t.Parallel()
+
+	const greeting = `POST /notify {"userIds":["ana","bo"],"message":{}}`
+
+	remind := func(user string) string {
+		return `POST /notify {"userId":"` + user + `","message":{},"delay":"1h","scheduleKey":"meeting"}`
+	}
+
+	primary := startReminders(t)
+	primary.run(greeting, remind("ana"))
+	lagging := primary.snapshot()
+	primary.run("DELETE /users/ana/scheduled?scheduleKey=meeting", remind("cy"), `PUT /users/cy/contact {"email":"cy@example.com"}`)
+	latest := primary.snapshot()
+
+	// The gateways go on with a replica that was behind. The old primary is exported only later.
+	lagging.goBack()
+	lagging.run(remind("bo"), greeting)
+	command(t, lagging.env, 0, " 1 scheduled notification ", "import", "--repair", primary.export())
+	lagging.expectScheduled(map[string]int64{"ana": 0, "bo": 1})
+
+	// Data that has gone back is incomplete, so it says nothing about a newer snapshot's reminders.
+	command(t, latest.env, 0, "no pending message", "import", "--repair", lagging.export())
+	latest.expectScheduled(map[string]int64{"cy": 1})
+}
+
+func TestIntegrationARepairKeepsTheMessageOfAGroupThatHasGrown(t *testing.T) {
+	t.Parallel()
+
+	like := func(ref int) string {
+		return fmt.Sprintf(`POST /notify {"userId":"ana","message":{},"about":"post:1","ref":"%d","group":{"key":"likes"},"fallback":%s}`,
+			ref, stepVia("email", "1h", ""))
+	}
+
+	var likes []string
+	for ref := range 20 {
+		likes = append(likes, like(ref))
+	}
+
+	original := startReminders(t)
+	original.run(likes[:10]...)
+	restored := original.snapshot()
+	original.run(append(likes[10:], "DELETE /users/ana/notifications?about=post:1&ref=7")...)
+
+	// The replaced data only counts most of the backup's events. Only the recalled one is no longer pending.
+	report := command(t, restored.env, 0, "", "import", "--repair", original.export())
+	expectWords(t, report, " 1 message ", " 10 newer items ")
+}
+
+func TestIntegrationARepairKeepsTheWebhooksThatAPauseHasHeld(t *testing.T) {
+	t.Parallel()
+
+	var isUp atomic.Bool
+	var failed, arrived atomic.Int64
+
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if isUp.Load() {
+			arrived.Add(1)
+			return
+		}
+
+		failed.Add(1)
+		w.WriteHeader(http.StatusInternalServerError)
+	}))
+	t.Cleanup(app.Close)
+
+	hooks := []string{"HERALD_WEBHOOK_URL=" + app.URL, "HERALD_WEBHOOK_SECRET=" + webhookSecret}
+	publish := func(user, after string) string {
+		return `{"userId":"` + user + `","message":{},"fallback":` + stepVia("webhook", after, "") + `}`
+	}
+
+	// In the backup, Ana's webhook is in the outbox, and Bo's is not due. The pause then moves both to other queues.
+	original := startReminders(t)
+	g := gatewaytest.Start(t, append(hooks, original.env...)...)
+	g.PublishBody(publish("ana", "1s"))
+	await.True(t, "a failed attempt", func() bool { return failed.Load() > 0 })
+	g.PublishBody(publish("bo", "2s"))
+	restored := original.snapshot()
+	backend(t, g, "POST", "/sending/pause", "")
+	gatewaytest.AwaitNotDue(t, g, 0)
+	await.True(t, "Ana's webhook is set aside", func() bool {
+		return original.redis.Client().Exists(t.Context(), "user:{ana}:outbox:webhook2").Val() == 1
+	})
+	g.Stop()
+
+	report := command(t, restored.env, 0, " 0 messages ", "import", "--repair", original.export())
+	if strings.Contains(report, "newer item") {
+		t.Errorf("a webhook has another name in the replaced data: %s", report)
+	}
+
+	isUp.Store(true)
+	backend(t, gatewaytest.Start(t, append(hooks, restored.env...)...), "POST", "/sending/resume", "")
+	await.True(t, "both webhooks", func() bool { return arrived.Load() == 2 })
+}
+
 func TestIntegrationOnlyCompleteDescendingDataStopsMessagesInADirectory(t *testing.T) {
 	t.Parallel()
 
@@ -497,6 +644,11 @@ func TestIntegrationARepairOfADayOldSnapshot(t *testing.T) {
 	m.call("PATCH", "/users/daily/preferences", `{"emailSchedule":{"*":"daily"}}`)
 	m.call("PATCH", "/users/paused/preferences", fmt.Sprintf(`{"pausedUntil":%q}`, time.Now().Add(time.Hour).Format(time.RFC3339)))
 
+	busy := pushtest.Start(t).Subscribe()
+	busy.Answer(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	m.asUser("busy", "/push/subscriptions", busy.Subscription)
+	m.publish("busy", stepVia("webpush", "1s", ""), "")
+
 	for _, user := range []string{"daily", "paused", "retried"} {
 		m.publish(user, stepVia("email", "1s", ""), "")
 	}
@@ -509,13 +661,16 @@ func TestIntegrationARepairOfADayOldSnapshot(t *testing.T) {
 	m.call("PUT", "/users/reminded/contact", `{"email":"reminded@example.com"}`)
 	m.schedule("for-reminded", `"userId":"reminded","delay":"1h","fallback":`+stepVia("email", "1s", ""))
 
-	for user, reason := range map[string]string{"daily": "digest", "paused": "user_paused", "retried": "retrying"} {
-		await.True(t, user+" waits", func() bool { return strings.Contains(m.call("GET", "/users/"+user+"/timeline", ""), `"reason":"`+reason) })
+	for user, reason := range map[string]string{"daily": "digest", "paused": "user_paused", "retried": "retrying", "busy": "retrying"} {
+		await.True(t, user+" waits", func() bool {
+			return strings.Contains(m.call("GET", "/users/"+user+"/timeline", ""), `"reason":"`+reason)
+		})
 	}
 
 	restore := takeSnapshot(t, server)
 	m.call("DELETE", m.path("recalled"), "")
 	m.call("DELETE", recalledEvent, "")
+	m.call("DELETE", m.path("busy"), "")
 	m.mail.Apply(mailtest.Rule{}, "")
 
 	// A gateway that starts looks at all queues.
@@ -530,10 +685,11 @@ func TestIntegrationARepairOfADayOldSnapshot(t *testing.T) {
 	m.g.Stop()
 	command(t, m.env, 0, "Exported", "export", "--repair", export)
 	restore()
-	m.expectReport(command(t, m.env, 0, "", "import", "--repair", export), 6, 1)
+	m.expectReport(command(t, m.env, 0, "", "import", "--repair", export), 7, 1)
 
 	want := m.received()
 	m.g = gatewaytest.Start(t, m.env...)
+	expectWords(t, m.call("GET", m.path("busy"), ""), `"host":`, `"outcome":"given_up"`)
 	m.call("POST", "/sending/resume", "")
 	restartAt(32 * time.Hour)
 	m.publish("last", stepVia("email", "2s", ""), "")
