@@ -6209,14 +6209,16 @@ paths:
                         description: The number of warnings that `/health/redis` lists.
                       sickShards: {$ref: '#/components/schemas/SickShards'}
                   writes:
-                    enum: [protected, unprotected]
+                    enum: [protected, unprotected, blocked]
                     description: |
                       Whether requests wait for a Redis replica, so that a failover cannot lose their
                       changes. It is absent with `HERALD_WAIT_REPLICAS=0`, with `HERALD_DATA` and with
-                      the embedded Redis. The node stays ready in both states.
+                      the embedded Redis. `blocked` means that a replica has dropped out, and that
+                      writes get 503 until the Sentinels rule out a failover. The node stays ready in
+                      all states.
                   writesCause:
                     type: string
-                    description: Why requests wait for no replica. It is present while `writes` is `unprotected`.
+                    description: Why writes are `unprotected` or `blocked`. It is absent otherwise.
                   sessionRedis:
                     enum: [ok, unavailable]
                     description: |
