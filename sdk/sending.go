@@ -105,7 +105,7 @@ type Flow struct {
 	Since int64 `json:"since,omitzero"`
 }
 
-// GetSending shows whether sending is paused, and how many emails and push notifications are
+// GetSending shows whether sending is paused, and how many messages are
 // waiting.
 //
 // It returns the queue of each channel, and the sources that send the most.

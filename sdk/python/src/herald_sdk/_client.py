@@ -350,7 +350,7 @@ class Herald:
         return cast(schema.KindStats, self._send("GET", _path("stats", "kinds") + query))
 
     def get_sending(self) -> schema.Sending:
-        """Shows whether sending is paused, and how many emails and push notifications are waiting.
+        """Shows whether sending is paused, and how many messages are waiting.
 
         The API key needs the scope `sending`, `timeline` or `support`.
 

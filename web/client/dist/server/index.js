@@ -688,7 +688,7 @@ var Herald = class {
     return this.#send("GET", `/stats/kinds${search({ days, workspace })}`, options);
   }
   /**
-   * Shows whether sending is paused, and how many emails and push notifications are waiting.
+   * Shows whether sending is paused, and how many messages are waiting.
    *
    * The API key needs the scope `sending`, `timeline` or `support`.
    *

@@ -350,7 +350,7 @@ export class Herald {
   }
 
   /**
-   * Shows whether sending is paused, and how many emails and push notifications are waiting.
+   * Shows whether sending is paused, and how many messages are waiting.
    *
    * The API key needs the scope `sending`, `timeline` or `support`.
    *

@@ -279,7 +279,7 @@ export declare class Herald {
      */
     getKindStats(filter?: StatsFilter, options?: CallOptions): Promise<KindStats>;
     /**
-     * Shows whether sending is paused, and how many emails and push notifications are waiting.
+     * Shows whether sending is paused, and how many messages are waiting.
      *
      * The API key needs the scope `sending`, `timeline` or `support`.
      *
