@@ -11,6 +11,7 @@ import (
 	"herald/internal/net/fetch"
 	"herald/internal/queue/delayed"
 	"herald/internal/recipients"
+	"herald/internal/server/api"
 	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
@@ -49,7 +50,7 @@ func (s *recipientSettings) Module(g *Gateway) (module.Module, error) {
 	}
 
 	// Even without the URL, another node or an earlier run may have fetched preferences.
-	g.add(module.Module{Erase: newLastFetched(g).forget})
+	g.add(api.FetchedPreferences(newLastFetched(g).forget))
 	g.add(s.quietHours(g))
 	return s.storedPreferences(g), nil
 }

@@ -377,7 +377,8 @@ func TestNodesThatReturnFromAReplacedPrimaryPauseNothing(t *testing.T) {
 	for _, failover := range []time.Duration{4 * time.Second, 40 * time.Second} {
 		primary, replicas := redistest.StartReplicated(t, 1)
 		d := &deployment{t: t, server: replicas[0], url: primary.URL()}
-		follower, a, b := d.start(), d.start(), d.start()
+		follower := d.start()
+		a, b := d.start(), d.start()
 		d.run(time.Minute, follower, a, b)
 
 		promoted, key := replicas[0].Client(), b.current[0]

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+
 	"herald/internal/server/api/module"
 	"herald/patterns/cache"
 )
@@ -19,4 +21,9 @@ func Cache(name string, stats func() cache.Stats) module.Module {
 			"load_error": st.LoadErrors, "redis_error": st.RedisErrors, "late": st.Late, "skipped": st.Skipped,
 		}, name)
 	}}
+}
+
+// FetchedPreferences erases the cached copy of a user's preferences.
+func FetchedPreferences(forget func(ctx context.Context, userID string) error) module.Module {
+	return module.Module{Erase: forget}
 }
