@@ -63,7 +63,15 @@ var webhookSourcesSample = sample{unreachableUser, "0.13.0", func(p *player, kep
 	p.call("erase", "DELETE /users/$user", "", key)
 }}
 
-func (p *player) webhookQueue() string { return "user:{" + p.user + "}:outbox:webhook" }
+// webhookQueue returns the key of the user's queue. A pause of sending moves fallbacks to the second outbox.
+func (p *player) webhookQueue() string {
+	main := "user:{" + p.user + "}:outbox:webhook"
+	if p.redis.Exists(p.t.Context(), main+"2").Val() == 1 {
+		return main + "2"
+	}
+
+	return main
+}
 
 // newestWebhook returns the number and the stored value of the last item in the user's queue.
 func (p *player) newestWebhook() (number, item string) {
@@ -77,7 +85,7 @@ func (p *player) newestWebhook() (number, item string) {
 
 // sourceOfWebhook looks up an item in the indexes of sources. shard is the prefix of its shard's keys.
 func (p *player) sourceOfWebhook(number string) (shard string, source float64, isIndexed bool) {
-	for _, index := range keysLike(p.t, p.redis, "outbox:webhook:*:sources") {
+	for _, index := range keysLike(p.t, p.redis, "outbox:webhook*:sources") {
 		source, err := p.redis.ZScore(p.t.Context(), index, number).Result()
 		if err == nil {
 			return strings.TrimSuffix(index, "sources"), source, true

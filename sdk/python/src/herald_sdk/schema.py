@@ -1294,7 +1294,7 @@ class _Sending(TypedDict):
     notDue: int
     """An estimate of how many fallbacks and digests aren't due yet. A value of 0 is exact."""
     channels: dict[str, SendingQueue]
-    """The queue of each channel: `email`, `webpush`, `mobile`, `webhook` and your custom channels."""
+    """The queue of each channel: `email`, `webpush`, `mobile`, `webhook` and custom channels."""
     recent: list[RecentFlow]
     """The sources with the most recipients in the last 24 hours, and in the last ten minutes."""
 
