@@ -21,7 +21,7 @@ type cli struct {
 	Tail        tailCommand        `cmd:"" reads:"api-keys*" help:"Print a user's notifications as they arrive."`
 	Token       tokenCommand       `cmd:"" reads:"jwt-*" shows:"jwt-keys*" help:"Print a JWT for a user."`
 	Explain     explainCommand     `cmd:"" shows:"admin-listen data" help:"Explain why a user did not get a notification."`
-	Sending     sendingCommand     `cmd:"" reads:"api-keys*" help:"Show, pause, resume or discard email, push notifications and webhook fallbacks."`
+	Sending     sendingCommand     `cmd:"" reads:"api-keys*" help:"Show, pause, resume or discard outgoing messages."`
 	Doctor      doctorCommand      `cmd:"" shows:"redis-url* data" help:"Check Redis and this machine for problems, or check a JWT."`
 	Healthcheck healthcheckCommand `cmd:"" shows:"listen" help:"Check that the gateways on this machine are alive."`
 	Backup      backupCommand      `cmd:"" shows:"data" help:"Back up a data directory to an RDB file."`

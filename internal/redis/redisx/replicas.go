@@ -20,7 +20,7 @@ import (
 var ErrUnconfirmed = errors.New("not confirmed by the replicas")
 
 // ErrWaitForbidden comes with ErrUnconfirmed if Redis has rejected WAIT.
-var ErrWaitForbidden = errors.New(causeForbidden)
+var ErrWaitForbidden = errors.New("the server forbids WAIT")
 
 // demoted matches the replies to WAIT of a server that has become a replica.
 var demoted = regexp.MustCompile(`^(UNBLOCKED|READONLY|MASTERDOWN|MOVED|REDIRECT)\b|cannot be used with (replica|slave)`)
