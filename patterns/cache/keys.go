@@ -31,7 +31,7 @@ const plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._@
 // leaseKey: string; the random token of the process that is loading the key. It expires
 // after Options.Lease, or after Options.Backoff if a refresh has failed. The braces put it into
 // the slot of valueKey.
-func (c *Cache[V]) leaseKey(key string) string { return "lock:{" + c.valueKey(key) + "}" }
+func (c *Cache[V]) leaseKey(key string) string { return c.o.Prefix + "lock:{" + c.valueKey(key) + "}" }
 
 const (
 	maxNamespace = 64  // bytes
