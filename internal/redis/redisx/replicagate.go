@@ -16,7 +16,8 @@ type replicaGate struct {
 // update records how many replicas of the primary at addr keep up.
 func (g *replicaGate) update(addr string, keepingUp int, sentinels SentinelReports, now time.Time) {
 	if g.addr == "" && addr != "" {
-		*g = replicaGate{addr: addr, counted: 1} // a replica may have been promoted just before this node started
+		// A replica may have been promoted just before this node started.
+		*g = replicaGate{addr: addr, counted: max(sentinels.replicas(), 1)}
 	} else if addr != g.addr {
 		*g = replicaGate{addr: addr}
 	}
@@ -25,7 +26,7 @@ func (g *replicaGate) update(addr string, keepingUp int, sentinels SentinelRepor
 	case keepingUp < g.keepingUp:
 		g.dropped = now
 	case now.Sub(g.dropped) < recoveryTime && !sentinels.unanimous(addr, now.Add(-helloPeriod)):
-		keepingUp = min(keepingUp, max(g.keepingUp, 1)) // a second replica that flaps would fail writes without end
+		keepingUp = min(keepingUp, max(g.keepingUp, 1)) // a second replica that flaps would keep making writes fail
 	}
 	g.keepingUp = keepingUp
 

@@ -14,12 +14,13 @@ import (
 
 // scriptedSentinels stands for three Sentinels, whose replies a test chooses.
 type scriptedSentinels struct {
-	j       *judged
-	reports SentinelReports
+	j        *judged
+	replicas int
+	reports  SentinelReports
 }
 
 func scriptSentinels(j *judged) *scriptedSentinels {
-	s := &scriptedSentinels{j: j, reports: SentinelReports{primary: "primary", answers: make([]answer, 3)}}
+	s := &scriptedSentinels{j: j, replicas: 1, reports: SentinelReports{primary: "primary", answers: make([]answer, 3)}}
 	j.o.Sentinels = func(bool) SentinelReports { return s.reports }
 	s.vote(0, 1, 2)
 
@@ -29,7 +30,7 @@ func scriptSentinels(j *judged) *scriptedSentinels {
 // vote makes some Sentinels name the primary now.
 func (s *scriptedSentinels) vote(indexes ...int) {
 	for _, i := range indexes {
-		s.reports.answers[i] = answer{addr: s.reports.primary, at: s.j.now(), hasReplicas: true}
+		s.reports.answers[i] = answer{addr: s.reports.primary, at: s.j.now(), replicas: s.replicas, otherSentinels: 2}
 	}
 }
 
@@ -38,7 +39,7 @@ func (j *judged) expectBlocked(when string) {
 	j.expectWrite(when, ErrUnconfirmed)
 	j.Probe(j.t.Context())
 
-	if got, _ := j.Protection(); !got.Blocked || got.Cause == "" || !j.servers.Only().Failing() {
+	if got, _ := j.Protection(); !got.Blocked || got.Cause == "" || !j.servers.Only().failing.Load() {
 		j.t.Fatalf("%s: %+v", when, got)
 	}
 }
@@ -130,7 +131,7 @@ func TestNewNodeThatFindsNoReplicaNeedsAMajorityButNoDelay(t *testing.T) {
 	j.expectBlocked("with one vote")
 
 	j, s := start(0)
-	s.reports.answers[0].hasReplicas = false
+	s.reports.answers[0].replicas = 0
 	j.expectNoWait(primary)
 }
 
@@ -210,13 +211,57 @@ func TestOneReplicaOfTwoIsEnoughOnlyIfNoFailoverCanBeRunning(t *testing.T) {
 	j.expectWrite("two seconds later", nil)
 }
 
+// In each scene one of two replicas has stopped following the primary, as it does when it is promoted.
+func TestTheOtherReplicaCannotConfirmAloneDuringAnUnheardFailover(t *testing.T) {
+	t.Parallel()
+
+	for name, scene := range map[string]func(j *judged, s *scriptedSentinels, primary *redistest.Server){
+		"the votes become old during the write": func(j *judged, s *scriptedSentinels, _ *redistest.Server) {
+			j.expectCause("at the start", "")
+			j.o.Sentinels = func(refresh bool) SentinelReports {
+				if refresh {
+					j.pass(time.Second)
+				}
+
+				return s.reports
+			}
+		},
+		"a Sentinel is not listed": func(j *judged, s *scriptedSentinels, _ *redistest.Server) {
+			j.expectCause("at the start", "")
+			s.reports.answers = s.reports.answers[:2]
+		},
+		"the node starts with one vote": func(_ *judged, s *scriptedSentinels, _ *redistest.Server) {
+			clear(s.reports.answers[1:])
+		},
+		"the primary hides INFO": func(j *judged, _ *scriptedSentinels, primary *redistest.Server) {
+			primary.Client().Do(j.t.Context(), "acl", "setuser", "default", "-info")
+			j.expectCause("at the start", "")
+			j.pass(time.Second)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			primary, replicas := redistest.StartReplicated(t, 2)
+			j := newJudged(t, primary.URL(), AutoReplicas)
+			s := scriptSentinels(j)
+			s.replicas = 2
+			s.vote(0, 1, 2)
+
+			scene(j, s, primary)
+			replicas[0].Client().Do(t.Context(), "replicaof", "no", "one")
+			j.o.Timeout = 500 * time.Millisecond
+			j.expectWrite("with one replica of two", ErrUnconfirmed)
+		})
+	}
+}
+
 func TestSecondReplicaThatFlapsCountsAgainAfterAMinuteIfASentinelIsSilent(t *testing.T) {
 	var g replicaGate
 	now := time.Now()
 
 	for _, step := range []struct{ after, keepingUp, want int }{{0, 2, 2}, {1, 1, 2}, {1, 2, 2}, {1, 2, 1}, {57, 2, 1}, {1, 2, 2}} {
 		now = now.Add(time.Duration(step.after) * time.Second)
-		vote := answer{addr: "primary", at: now, hasReplicas: true}
+		vote := answer{addr: "primary", at: now, replicas: 2}
 		g.update("primary", step.keepingUp, SentinelReports{answers: []answer{vote, vote, {}}}, now)
 
 		if g.counted != step.want {

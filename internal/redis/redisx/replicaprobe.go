@@ -45,7 +45,7 @@ func (r *Replicas) Run(ctx context.Context) {
 		if protection, _ := r.Protection(); protection.Cause != "" && protection.Unprotected == 0 {
 			interval = lookEvery
 		}
-		if slices.ContainsFunc(*r.primaries.Load(), (*Replication).Failing) {
+		if slices.ContainsFunc(*r.primaries.Load(), func(p *Replication) bool { return p.failing.Load() }) {
 			interval = retryEvery
 		}
 
@@ -89,7 +89,7 @@ func (r *Replicas) Protection() (protection Protection, known bool) {
 		since := p.changed
 		p.mu.Unlock()
 
-		if gate.keepingUp < gate.counted && p.Failing() {
+		if gate.keepingUp < gate.counted && p.failing.Load() {
 			cause := health.cause
 			if health.counts {
 				cause = "one of the replicas has stopped confirming writes"
@@ -116,11 +116,6 @@ func (r *Replicas) Protection() (protection Protection, known bool) {
 
 	return protection, known
 }
-
-// Failing reports whether writes to this primary wait for replicas, and the latest confirmation has failed. While Run
-// is running, that ends soon after the replicas are back, even without a write. It is false unless ReplicaOptions.Count
-// is AutoReplicas.
-func (p *Replication) Failing() bool { return p.failing.Load() }
 
 func (p *Replication) recheck() {
 	if p.r.o.Count == AutoReplicas {
@@ -165,8 +160,8 @@ func (p *Replication) probe(ctx context.Context, always bool) {
 // tryWait makes a write, and returns the WAIT that followed it. It returns nil if that says nothing about the replicas.
 func (p *Replication) tryWait(ctx context.Context, info replicationInfo) *redis.Cmd {
 	replicas := 1
-	if info.addr != "" {
-		replicas = max(len(info.offsets), 1) // replicaGate needs their number
+	if info.addr != "" { // replicaGate needs their number, and the server may hide INFO
+		replicas = cmp.Or(len(info.offsets), p.r.o.Sentinels(false).replicas(), 1)
 	}
 
 	write := confirmCommand(ctx, p.r.randomKey(ctx, Addr(p.server)))

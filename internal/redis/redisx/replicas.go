@@ -86,7 +86,7 @@ type Replication struct {
 
 	confirmations Group[*confirmation]
 	required      atomic.Int64 // replicas that a write waits for at least, or undecided
-	failing       atomic.Bool  // see Failing
+	failing       atomic.Bool  // writes wait for replicas, and the latest confirmation has failed; only for AutoReplicas
 
 	mu      sync.Mutex
 	health  replicaHealth // guarded by mu; only for AutoReplicas
@@ -206,15 +206,22 @@ func (p *Replication) confirm(_ context.Context, batch []*confirmation) {
 		return
 	}
 
-	write := confirmCommand(ctx, batch[0].key)
-	err := p.Write(ctx, []*redis.Cmd{write})
-	if write.Err() != nil {
-		err = fmt.Errorf("%w: %w", ErrUnconfirmed, write.Err())
-	}
-
+	err := p.writeScratch(ctx, batch[0].key)
 	for _, c := range batch {
 		c.err = err
 	}
+}
+
+// writeScratch writes a scratch key, and waits for the replicas. It returns ErrUnconfirmed or nil.
+func (p *Replication) writeScratch(ctx context.Context, key string) error {
+	write := confirmCommand(ctx, key)
+
+	err := p.Write(ctx, []*redis.Cmd{write})
+	if write.Err() != nil {
+		return fmt.Errorf("%w: %w", ErrUnconfirmed, write.Err())
+	}
+
+	return err
 }
 
 // Delay returns the longest time that a write may now wait for this primary's replicas; 0 if it does not wait.
@@ -263,6 +270,26 @@ func (p *Replication) Write(ctx context.Context, cmds []*redis.Cmd) error {
 	err := checkWait(wait, n)
 	if err != nil && p.r.o.Count == AutoReplicas && p.excuses(ctx, wait, id, since) {
 		return nil
+	}
+
+	if err == nil && n < gate.counted {
+		return p.reconfirm(ctx, gate, wait)
+	}
+
+	return err
+}
+
+// reconfirm waits for the replicas again if the Sentinels' replies, which made one replica enough, have become too old
+// during the write. A failover may have begun by then.
+func (p *Replication) reconfirm(ctx context.Context, gate replicaGate, wait *redis.Cmd) error {
+	required := gate.required(p.r.o.Sentinels(false), p.r.now().Add(-promotionDelay))
+	if checkWait(wait, required) == nil {
+		return nil
+	}
+
+	err := p.writeScratch(ctx, p.r.randomKey(ctx, gate.addr))
+	if err == nil && p.r.o.Sentinels(false).primary != gate.addr {
+		return fmt.Errorf("%w: the primary has been replaced", ErrUnconfirmed)
 	}
 
 	return err

@@ -1,6 +1,7 @@
 package redisx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,8 +19,8 @@ import (
 // ErrNoPrimary means that no Sentinel has named the primary yet.
 var ErrNoPrimary = errors.New("the Sentinels name no primary")
 
-// primary follows the primary that the Sentinels name. It asks each of them once a second, and
-// when one reports a failover, so one that hangs, or is cut off from the others, delays nothing.
+// primary follows the primary that the Sentinels name. It asks each of them once a second, when one reports a
+// failover, and when a write needs fresh replies. So one that hangs, or is cut off from the others, delays nothing.
 // The newest configuration counts (config-epoch).
 //
 // go-redis's FailoverClient asks one Sentinel, and only while it dials. It leaves subscriptions
@@ -49,8 +50,9 @@ type answer struct {
 
 	failingOver     bool // it is replacing addr
 	unreachable     bool // addr has not replied to its pings for helloPeriod
-	hasReplicas     bool
-	unequalReplicas int // see SentinelReports.unequalReplicas
+	replicas        int  // that it knows, also those that are down
+	otherSentinels  int  // that it knows, also those that are down
+	unequalReplicas int  // see SentinelReports.unequalReplicas
 }
 
 const (
@@ -126,7 +128,9 @@ func (c *Connector) askSentinel(ctx context.Context, sentinel *redis.SentinelCli
 		return answer{err: err}
 	}
 
-	a = answer{addr: net.JoinHostPort(addr[0], addr[1]), at: asked, hasReplicas: state["num-slaves"] != "0"}
+	a = answer{addr: net.JoinHostPort(addr[0], addr[1]), at: asked}
+	a.replicas, _ = strconv.Atoi(cmp.Or(state["num-slaves"], "1"))
+	a.otherSentinels, _ = strconv.Atoi(state["num-other-sentinels"])
 	a.epoch, _ = strconv.ParseInt(state["config-epoch"], 10, 64)
 
 	// Until a failover ends, state describes the old primary.

@@ -58,15 +58,27 @@ func (s SentinelReports) votes(addr string, since time.Time) (n int) {
 }
 
 // unanimous reports whether all Sentinels have voted for addr since a time. No failover had begun then, because the
-// Sentinel that leads one knows about it first.
+// Sentinel that leads one knows about it first. It is false if there are Sentinels that this node does not ask.
 func (s SentinelReports) unanimous(addr string, since time.Time) bool {
-	return s.votes(addr, since) == len(s.answers)
+	anyUnlisted := slices.ContainsFunc(s.answers, func(a answer) bool { return a.otherSentinels >= len(s.answers) })
+
+	return !anyUnlisted && s.votes(addr, since) == len(s.answers)
 }
 
-// ruleOutFailover reports whether a majority has voted for addr so long after a replica dropped out that it would know
-// if that replica had been promoted. dropped is zero if this node has never seen a replica of addr confirm a write.
+// replicas returns the highest number of replicas that a Sentinel knows.
+func (s SentinelReports) replicas() (n int) {
+	for _, a := range s.answers {
+		n = max(n, a.replicas)
+	}
+
+	return n
+}
+
+// ruleOutFailover reports whether a majority has voted for addr at least helloPeriod after a replica dropped out. By
+// then it would know if that replica had been promoted. dropped is zero if this node has never seen a replica of addr
+// confirm a write.
 func (s SentinelReports) ruleOutFailover(addr string, dropped, now time.Time) bool {
-	if dropped.IsZero() && !slices.ContainsFunc(s.answers, func(a answer) bool { return a.hasReplicas }) {
+	if dropped.IsZero() && s.replicas() == 0 {
 		return true // there is nothing to promote
 	}
 
