@@ -16,6 +16,13 @@ const (
 	logoutBytes  = 64
 )
 
+// beatsFamily has an entry of at most beatBytes for each node that has run. It is trimmed only above 1,000 nodes, which a
+// test of the package redisinfo shows.
+const (
+	beatsFamily = "herald:beats1:{<number>}"
+	beatBytes   = 40
+)
+
 // census is what Redis holds on one morning. The maps are in bytes, by family.
 type census struct {
 	day, users, notifications int
@@ -79,6 +86,9 @@ func (y *year) checkGrowth(all families, steady census) (today census) {
 	if bytes := today.content[logoutFamily]; bytes > y.erasures*logoutBytes {
 		y.t.Errorf("%d erasures have left %d bytes of logouts", y.erasures, bytes)
 	}
+	if bytes := today.content[beatsFamily]; bytes > y.starts*len(y.primaries)*beatBytes {
+		y.t.Errorf("%d nodes have left %d bytes of beats", y.starts, bytes)
+	}
 	for _, name := range today.grownSince(steady) {
 		y.t.Errorf("%s grows: %d bytes of content on day %d, %d on day %d", name, steady.content[name], steady.day, today.content[name], today.day)
 	}
@@ -91,7 +101,7 @@ func (y *year) checkGrowth(all families, steady census) (today census) {
 func (c census) grownSince(earlier census) (names []string) {
 	for name, after := range c.content {
 		before := earlier.content[name]
-		if name != indexFamily && name != logoutFamily && after > before+before/5+256 {
+		if name != indexFamily && name != logoutFamily && name != beatsFamily && after > before+before/5+256 {
 			names = append(names, name)
 		}
 	}

@@ -1,6 +1,8 @@
 package year
 
 import (
+	"time"
+
 	_ "herald/internal/app" // links every package that declares keys
 	"herald/internal/redis/keyschema"
 )
@@ -16,6 +18,20 @@ func (s *site) keys(pattern string) (all []string) {
 	}
 
 	return all
+}
+
+// daysLeft returns the whole days until a key expires. A key that never does fails the test.
+func (s *site) daysLeft(key string) int {
+	for _, primary := range s.primaries {
+		life := primary.TTL(s.t.Context(), key).Val()
+		if life > 0 {
+			return int(life / (24 * time.Hour))
+		}
+	}
+
+	s.t.Errorf("day %d: %s never expires", s.day, key)
+
+	return 0
 }
 
 func (s *site) familyOf(seen families, key string) string {

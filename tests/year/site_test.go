@@ -29,6 +29,7 @@ type site struct {
 	ahead     time.Duration // of the machine's clock
 	retention int           // days
 	node      *gatewaytest.Gateway
+	starts    int
 	requests  int
 	knownKeys map[string]bool
 }
@@ -102,6 +103,7 @@ func (s *site) settings() []string {
 }
 
 func (s *site) startNode() {
+	s.starts++
 	s.node = gatewaytest.Launch(s.t, s.program, s.settings()...)
 	s.node.AwaitReady()
 }

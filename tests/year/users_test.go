@@ -166,9 +166,16 @@ func (y *year) replaceUsers() {
 	y.departed = y.departed[1:]
 }
 
+// lastEmailDays is how long Herald knows when it last emailed a user, so that a late complaint counts.
+const lastEmailDays = 180
+
 func (y *year) checkOnlySettingsRemain(u *user) {
 	for _, key := range y.keys("user:{" + u.name + "}:*") {
 		_, suffix, _ := strings.Cut(key, "}:")
+		if suffix == "mailed1:last" && y.day-u.leftDay+y.daysLeft(key) <= lastEmailDays {
+			continue
+		}
+
 		if !slices.Contains([]string{"preferences", "contact", "mobile1", "mutes"}, suffix) {
 			y.t.Errorf("day %d: %s remains of a user who left on day %d", y.day, key, u.leftDay)
 		}

@@ -5,7 +5,7 @@ import "herald/internal/redis/keyschema"
 var (
 	beatsFamily = keyschema.Declare(keyschema.Family{
 		Name: "herald:beats1:{<number>}", Type: keyschema.ZSet, Ends: keyschema.AtErasure, Housekeeping: true,
-		Doc: "on each primary, the nodes by the running time (ms) of their last beat, which shows a loss of data and its length",
+		Doc: "on each primary, the nodes by the running time (ms) of their last beat, which shows a loss of data and its length; above 1,000 nodes, those of the last 30 days",
 	})
 	setbackFamily = keyschema.Declare(keyschema.Family{
 		Name: "herald:setback1:{<number>}", Type: keyschema.Hash, Ends: keyschema.AtErasure, Housekeeping: true,

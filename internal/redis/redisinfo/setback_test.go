@@ -333,6 +333,29 @@ func TestWhichLossesPauseSending(t *testing.T) {
 	}
 }
 
+func TestTheBeatsOfFormerNodesAreTrimmed(t *testing.T) {
+	t.Parallel()
+
+	d := newDeployment(t)
+	first := d.start()
+	key := first.current[0]
+
+	for i := range 1000 {
+		d.do("zadd", key, first.counters[key].last, fmt.Sprint("former", i))
+	}
+
+	d.pass(31 * 24 * time.Hour)
+	d.start()
+	d.start()
+
+	nodes := first.rdb.ZRange(t.Context(), key, 0, -1).Val()
+	if len(nodes) != 2 {
+		t.Errorf("the beats of %d nodes are left, want those of the two new ones", len(nodes))
+	}
+
+	d.expectPauses(0)
+}
+
 func TestACrashWithAnAppendOnlyFilePausesNothing(t *testing.T) {
 	t.Parallel()
 
