@@ -177,8 +177,9 @@ func (s *Stops) Describe(dryRun bool) []string {
 	}
 
 	sentences := []string{
-		fmt.Sprintf("%s %s as failed, of which %d exceed the list of failures. Such messages were sent or canceled after the backup, and go out only if you resend them.",
-			listed, plural.Count(messages, "message"), unlisted),
+		fmt.Sprintf("%s %s as failed. Such messages were sent or canceled after the backup, and go out only if you resend them. "+
+			"The list of failures holds %d for each channel, and %d exceed that.",
+			listed, plural.Count(messages, "message"), explain.FailuresKept, unlisted),
 		fmt.Sprintf("%s %s that the replaced data lacks.", dropped, plural.Count(scheduled, "scheduled notification")),
 	}
 
