@@ -70,7 +70,7 @@ groups:
           description: >-
             A primary has no replica that keeps up, or its replicas differ in priority. `writesCause` in
             `/health` tells you more, and whether writes are blocked. Repair the replica. If you have
-            removed it for good, restart the gateways.
+            removed it for good, reset any Sentinels, and restart the gateways.
 
       - alert: HeraldRedisDataLost
         # The second part covers a loss before the first scrape of a gateway.
