@@ -51,15 +51,26 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		f.followed.Set(headKey(name, userID, eventID), delivery.EventID(userID, s.items[0].ID))
 	}
 
-	if id, single := delivery.ParseEventID(eventID); single && s.items[0].Group != nil {
-		v := s.items[0]
-		isHead := func(it *sendpolicy.Item) bool { return it.ID == id }
-		recalled := v.Group.Forgotten == 0 && v.Group.Event(id) == nil
-
-		f.dropped.Set(headKey(name, userID, eventID), recalled || slices.ContainsFunc(v.LeftOut, isHead))
+	for _, v := range s.items {
+		if v.Group != nil {
+			f.noteLeftOutHead(v, eventID)
+		}
 	}
 
 	return s.content(), true, nil
+}
+
+// noteLeftOutHead tells Tried whether an attempt leaves out the event that led a group when its message was stored.
+func (f *Fallback) noteLeftOutHead(v *sendpolicy.Verdict, eventID string) {
+	head, single := delivery.ParseEventID(eventID)
+	if !single {
+		_, head = v.Group.Plans.LastSent(digestHeadChannel(v.Channel.Name))
+	}
+
+	recalled := single && v.Group.Forgotten == 0 && v.Group.Event(head) == nil
+	leftOut := slices.ContainsFunc(v.LeftOut, func(it *sendpolicy.Item) bool { return it.ID == head })
+
+	f.dropped.Set(leftOutKey(v.Channel.Name, v.UserID, eventID, head), recalled || leftOut)
 }
 
 // droppedFor is longer than an attempt takes from Refresh to Tried.
@@ -70,9 +81,14 @@ func droppedKey(channel, userID string, id notify.ID) string {
 	return delivery.Fingerprint(userID, fmt.Sprint(channel, " ", id))
 }
 
-// headKey is droppedKey for the event whose id a group's single message has.
+// headKey is droppedKey for the event whose id a single message has.
 func headKey(channel, userID, eventID string) string {
 	return delivery.Fingerprint(userID, channel+" head "+eventID)
+}
+
+// leftOutKey is droppedKey for the event that leads a group in a message.
+func leftOutKey(channel, userID, eventID string, head notify.ID) string {
+	return droppedKey(channel+" "+eventID, userID, head)
 }
 
 // gatherOne is gather for a single notification, or for the events of a group that its message was about.

@@ -47,7 +47,8 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 		d.Detail = "no response"
 	}
 
-	if leftOut, _ := f.dropped.Get(headKey(channel, a.UserID, a.ID)); leftOut {
+	head, _ := delivery.ParseEventID(a.ID)
+	if leftOut, _ := f.dropped.Get(leftOutKey(channel, a.UserID, a.ID, head)); leftOut {
 		d.Detail = sendpolicy.ForEarlierEvents
 	}
 	if a.Dropped {
@@ -66,6 +67,9 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 			own := d
 			if a.Sent && n.isItem && a.Listed != "" && !slices.Contains(strings.Fields(a.Listed), fmt.Sprint(int64(member))) { // a replaced one is listed under another id
 				own.Detail = delivery.OnlyCounted
+			}
+			if leftOut, _ := f.dropped.Get(leftOutKey(channel, a.UserID, a.ID, member)); leftOut {
+				own.Detail = sendpolicy.ForEarlierEvents
 			}
 
 			f.report(ctx, channel, a.UserID, member, 0, own)

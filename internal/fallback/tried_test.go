@@ -2,9 +2,11 @@ package fallback
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
 	"herald/internal/testing/redistest"
@@ -59,5 +61,32 @@ func TestADigestsResultMayArriveBeforeSendReturns(t *testing.T) {
 		if got := outcomes(c.lastEvent); !slices.Equal(got, []int{c.head}) {
 			t.Errorf("%s: the result is recorded for the events %v, want %d", name, got, c.head)
 		}
+	}
+}
+
+func TestADigestsResultIsNotForAnEventThatItsAttemptLeftOut(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, redistest.Start(t).Client())
+
+	first := o.eventOf("comment", "first", `"after":"1h","unless":"read","via":["webhook"],"digest":"1h"`)
+	o.f.handle(o.Context(), first.entry)
+	last := o.eventOf("comment", "last", `"after":"1h","unless":"read","via":["pager"]`)
+	o.f.handle(o.Context(), o.timer())
+	stored := o.hook.take()[0]
+
+	attempt, _, err := o.f.Refresh(o.Context(), "webhook", "alice", stored.EventID(), stored.Frame)
+	o.must(err)
+
+	sent := map[notify.ID]bool{}
+	o.f.past = &history.Log{Keep: func(e history.Event) {
+		if e.What == history.Outcome && !strings.Contains(e.Detail, sendpolicy.ForEarlierEvents) {
+			sent[e.ID] = true
+		}
+	}}
+	o.f.Tried(o.Context(), "webhook", Attempt{UserID: "alice", ID: stored.EventID(), Status: 200, Sent: true})
+
+	shown := listing(attempt)
+	if !sent[first.id] || sent[last.id] != strings.Contains(shown, "last") {
+		t.Errorf("the digest shows %q; recorded as sent: the first event %t, the last %t", shown, sent[first.id], sent[last.id])
 	}
 }
