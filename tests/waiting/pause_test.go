@@ -538,3 +538,27 @@ func TestAnUrgentTextTakesNoOthersThroughAPause(t *testing.T) {
 		})
 	}
 }
+
+func TestWhatAnUrgentTextLeavesBehindStaysInItsWorkspace(t *testing.T) {
+	t.Parallel()
+
+	const bySMS = `"fallback":{"after":1,"via":["sms"],"digest":"10m"}`
+
+	d := start(t, site.Options{SMS: true})
+	d.prefer(`{"linked":{"sms":{}}}`)
+	d.prefer(quietAfternoon)
+	d.pauseFor(day)
+
+	d.notify(`"message":"A later alarm","urgency":"high"`, strings.Replace(bySMS, "10m", "8h", 1))
+	d.notify(`"message":"A like","workspace":"acme"`, bySMS)
+	d.notify(`"message":"An alarm","workspace":"acme","urgency":"high"`, bySMS)
+
+	for _, length := range []time.Duration{time.Minute, 11 * time.Minute, time.Minute} {
+		d.pass(length)
+	}
+
+	got := d.Received()
+	if len(got) != 1 || !strings.Contains(got[0].Text, "An alarm") {
+		t.Errorf("long before the other digest is due: %+v", got)
+	}
+}

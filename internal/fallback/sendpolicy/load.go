@@ -310,7 +310,7 @@ func (s *FactLoader) loadWorkspaces(ctx context.Context, candidates []*Candidate
 	for _, c := range candidates {
 		mayJoin := func(it *Item) bool {
 			collected := c.Trigger == EntryDue && (c.Entry.Digest > 0 || it.schedulePeriod() > 0 || c.Channel.QuietDigest)
-			mayBeHeld := c.Channel.Scheduled && it.Recipient != nil && (it.Recipient.Choice.HasPause() || c.State.Pause != digests.NoPause)
+			mayBeHeld := it.Recipient != nil && (it.Recipient.Choice.HasPause() || c.State.Pause != digests.NoPause)
 
 			return it.Recipient != nil && (collected || mayBeHeld || it.AwaitsApp || c.mayFlood(len(candidates)-1))
 		}
