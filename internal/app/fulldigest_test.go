@@ -96,6 +96,40 @@ func TestTimelineSaysWhichEventsAGroupsEmailOnlyCounted(t *testing.T) {
 	}
 }
 
+func TestAnEventThatAResendOnlyCountedDoesNotShareALaterEmail(t *testing.T) {
+	t.Parallel()
+
+	server := mailtest.Start(t, mailtest.Plain)
+	g := apptest.Start(t, mailSettings(server.URL)...)
+	succeed(t, g, "PUT", "/users/ana/contact", `{"email":"ana@example.com"}`)
+
+	publish := func(message, fallback string) (id string) {
+		body := fmt.Sprintf(`{"userId":"ana","message":%q,"group":{"key":"thread"},"fallback":%s}`, message, fallback)
+
+		return regexp.MustCompile(`\d{13,}`).FindString(succeed(t, g, "POST", "/notify", body).Body)
+	}
+
+	const byPush = `{"after":"1h","via":["webpush"]}`
+	oldest := publish("Oldest", byPush)
+	for i := range 5 {
+		publish(fmt.Sprint("Comment ", i), byPush)
+	}
+
+	newest := publish("Newest", `{"after":2,"via":["email"]}`)
+	succeed(t, g, "POST", "/users/ana/notifications/"+newest+"/resend", `{"via":["email"]}`)
+	awaitChannel(t, g, "email", "2 sent, 0 waiting, 0 failed, paused false", "")
+
+	for _, email := range server.Await(2) {
+		if text := server.Read(email).Text; strings.Contains(text, "Oldest") {
+			t.Fatal(text)
+		}
+	}
+
+	if detail := awaitSentDetail(t, g, oldest, "email"); !strings.Contains(detail, "only counted") {
+		t.Error(detail)
+	}
+}
+
 func awaitSentDetail(t *testing.T, g *apptest.Gateway, id, channel string) string {
 	t.Helper()
 

@@ -221,9 +221,16 @@ func sharedLines(journal, own []history.Event, shown history.Event) (lines []his
 	resent := func(line history.Event) bool { return line.ID == shown.ID && line.Detail == delivery.ResendRequested }
 	decided := func(line history.Event) bool { return line.What == history.Channel }
 
-	// The mail server accepts an email only once, so a further AlsoShown line must be about another email.
+	accepted := func(line history.Event) bool {
+		return line.ID == shown.ID && line.Ref == shown.Ref && line.Why == string(inbox.DeliverySent) && !line.At.Before(shown.At)
+	}
+	acceptedAgain := func(line history.Event) bool {
+		return accepted(line) && slices.ContainsFunc(journal, func(first history.Event) bool { return accepted(first) && first.At.Before(line.At) })
+	}
+
+	// The mail server accepts an email only once, so a further AlsoShown line or acceptance must be about another email.
 	mailedAgain := func(line history.Event) bool {
-		return line.ID == shown.ID && line.What == sendpolicy.AlsoShown && shown.Ref == recipients.Email
+		return line.ID == shown.ID && shown.Ref == recipients.Email && (line.What == sendpolicy.AlsoShown || acceptedAgain(line))
 	}
 	superseded := func(line history.Event) bool { return resent(line) || mailedAgain(line) }
 
