@@ -2,6 +2,7 @@ package hub
 
 import (
 	"context"
+	"time"
 
 	"herald/internal/base/wakeup"
 	"herald/internal/notify"
@@ -94,6 +95,14 @@ func (s *Socket) queueDrained() <-chan struct{} {
 	}
 
 	return s.queue.drained
+}
+
+// RequireReconnect closes an event stream after the time for which a WebSocket may be silent. A proxy takes its pings even
+// if the browser has vanished, so only a new request shows that the browser is alive. Only the first call counts.
+func (s *Socket) RequireReconnect() {
+	if s.framing.Persistent() && !s.framing.AnswersPing() && s.due.Load() == 0 {
+		s.SetDeadline(time.Now().Add(s.patience()))
+	}
 }
 
 // Transport returns the name of the socket's transport.

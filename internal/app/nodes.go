@@ -10,6 +10,7 @@ import (
 
 	"herald/internal/base/zones"
 	"herald/internal/channel/custom"
+	"herald/internal/live"
 	"herald/internal/login/logouts"
 	"herald/internal/operate/retention"
 	"herald/internal/redis/membership"
@@ -36,7 +37,7 @@ func nodes(g *Gateway) module.Module {
 // abilities returns what other nodes may ask for with Membership.AllHave. Keep an ability for as long as the last
 // release asks for it, or its nodes take this one for an old node.
 func (g *Gateway) abilities() []string {
-	return []string{g.cfg.permitsAbility(), logouts.Ability}
+	return []string{g.cfg.permitsAbility(), logouts.Ability, live.Ability}
 }
 
 // HistoryNodes returns a retention.EnforcerOptions.Nodes.

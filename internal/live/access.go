@@ -84,7 +84,12 @@ func (s *Store) allow(ctx context.Context, tag string, a notify.LiveAccess) (seq
 		}
 	}
 
-	call := s.call(tag, allowed, deadline, room, reserve, a.TTL.Milliseconds(), a.Viewers)
+	var viewers any = ""
+	if a.Viewers != nil {
+		viewers = *a.Viewers
+	}
+
+	call := s.call(tag, allowed, deadline, room, reserve, a.TTL.Milliseconds(), viewers)
 
 	reply, err := s.grant(ctx, call)
 	if err != nil {

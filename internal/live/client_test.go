@@ -24,8 +24,21 @@ type reply struct {
 	Refused, Users, Features      []string
 	Count                         int
 	Digest                        int64
-	Viewers                       struct{ Users []string }
+	Viewers                       viewers
 	Frames                        []reply
+
+	text string // of a frame
+}
+
+// viewers is the field of GET /live. In a frame, it is false or missing.
+type viewers struct{ Users []string }
+
+func (v *viewers) UnmarshalJSON(text []byte) error {
+	if string(text) == "false" {
+		return nil
+	}
+
+	return json.Unmarshal(text, (*struct{ Users []string })(v))
 }
 
 // onEachRedis runs a test against the embedded Redis, a server and a Cluster.
@@ -67,7 +80,13 @@ type page struct {
 func open(t *testing.T, g *apptest.Gateway, userID string) *page {
 	t.Helper()
 
-	conn, _, err := websocket.Dial(t.Context(), g.URL+"/ws?token="+gatewaytest.UserToken(userID), nil) //nolint:bodyclose // Dial closes it
+	return dial(t, g.URL, userID)
+}
+
+func dial(t *testing.T, url, userID string) *page {
+	t.Helper()
+
+	conn, _, err := websocket.Dial(t.Context(), url+"/ws?token="+gatewaytest.UserToken(userID), nil) //nolint:bodyclose // Dial closes it
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +128,7 @@ func (p *page) next(frameType string) reply {
 			p.t.Fatalf("waiting for %s: %v", frameType, err)
 		}
 
-		var frame reply
+		frame := reply{text: string(text)}
 
 		err = json.Unmarshal(text, &frame)
 		if err != nil {

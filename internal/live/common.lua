@@ -11,14 +11,15 @@ end
 
 -- An update is stored as "<seq> <prev> <version> <expiry second> <size> <message>", and its version may be empty. Returns
 -- the first three as text, the next two as numbers, and the message's offset. The seq is '0' if nothing is stored.
+-- The expiry has a leading zero if the update has no ttl, and the last result is then the offset of its other digits.
 -- Release 0.14.0 has stored the version -0 with its sign.
 local function updateIn(key)
   local head = redis.call('GETRANGE', key, '0', '79') or ''
-  local _, offset, seq, prev, version, expiry, size = string.find(head, '^(%d+) (%d+) %-?(%d*) (%d+) (%d+) ')
+  local _, offset, seq, prev, version, zero, expiry, size = string.find(head, '^(%d+) (%d+) %-?(%d*) (0?)(%d+) (%d+) ')
   if not seq then
     return '0', '0', '', 0, 0
   end
-  return seq, prev, version, expiry + 0, size + 0, offset
+  return seq, prev, version, expiry + 0, size + 0, offset, zero ~= '' and offset - #size - #expiry - 2
 end
 
 -- Returns the Unix second by which something that lasts for `life` ms has expired. It is rounded up by at most a

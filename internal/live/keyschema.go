@@ -20,11 +20,15 @@ var (
 	})
 	viewersFamily = keyschema.Declare(keyschema.Family{
 		Name: "live:{<resource>}:viewers", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
-		Doc: "the users who are viewing a resource, in a stable order; eight seconds",
+		Doc: "the users who are viewing a resource, in a stable order; lasts as long as the longest lease",
 	})
 	leasesFamily = keyschema.Declare(keyschema.Family{
 		Name: "live:{<resource>}:leases", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
-		Doc: "the same users, by when they leave unless a node renews them; eight seconds",
+		Doc: "the same users, by when they leave unless a node renews their lease; at most 40 minutes",
+	})
+	nodesFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:nodes", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
+		Doc: "the nodes that have viewers, by when they count as dead, and when one last died; 40 minutes",
 	})
 	markFamily = keyschema.Declare(keyschema.Family{
 		Name: "live:{<resource>}:inworkspaces", Type: keyschema.String, Ends: keyschema.AfterTime,
@@ -48,7 +52,7 @@ var (
 // RemoveAll deletes all live data from a server that no gateway is using, whatever its key prefix. A restore calls it,
 // because a backup may hold grants that have been denied since.
 func RemoveAll(ctx context.Context, server redisx.Commands) error {
-	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, markFamily, ledgerFamily, indexFamily}
+	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, nodesFamily, markFamily, ledgerFamily, indexFamily}
 
 	for cursor := uint64(0); ; {
 		keys, next, err := redisx.Scan(ctx, server, cursor, "*live*", 1000)

@@ -31,8 +31,12 @@ import (
 var luaFiles embed.FS
 
 var lua = &redisx.Lua{Name: "live", Files: luaFiles, Defaults: redisx.Settings{
-	"REFUSAL_MS": int(refusalTime.Milliseconds()),
-	"ADMIT":      "local admit", // see Store.limitedScript
+	"REFUSAL_MS":     int(refusalTime.Milliseconds()),
+	"DEFAULT_TTL_MS": int(notify.DefaultLiveTTL.Milliseconds()),
+	"MAX_RENEW_MS":   int(MaxRenewInterval.Milliseconds()),
+	"SHORT_LEASE_MS": int(shortLease.Milliseconds()),
+	"LONG_LEASE_MS":  int(longLease.Milliseconds()),
+	"ADMIT":          "local admit", // see Store.limitedScript
 }}
 
 // Options configures a Store. All fields are required.
@@ -44,6 +48,8 @@ type Options struct {
 	Limiter  *limiter.Limiter // of updates and grants, by API key
 	// MemoryLimit returns how many bytes live data may take, or 0 for no limit.
 	MemoryLimit func(context.Context) int64
+	// AllHaveAbility reports whether all other nodes have announced Ability.
+	AllHaveAbility func(context.Context) bool
 }
 
 // Store reads and changes live resources. It is safe for concurrent use. Its methods fail with redisx.ErrUnavailable if
@@ -52,6 +58,7 @@ type Store struct {
 	rdb     redisx.Commands
 	o       Options
 	ledger  ledger
+	lease   lease
 	batches redisx.Group[*Update]
 
 	// limitedScript is update.lua with the rate limit inside, which saves a round trip. It is nil unless the limit is
@@ -65,6 +72,8 @@ type Store struct {
 func New(rdb redisx.Commands, o Options) *Store {
 	s := &Store{rdb: rdb, o: o}
 	s.ledger = ledger{store: s, pending: map[int64]int64{}, work: make(chan struct{}, 1)}
+	s.lease.current.Store(&renewal{})
+	s.lease.rename()
 	s.batches = redisx.Group[*Update]{
 		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size,
 		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,

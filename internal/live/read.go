@@ -16,9 +16,11 @@ const MaxReadUsers = 500
 
 // Snapshot is a resource at one moment.
 type Snapshot struct {
-	Message          // the stored update; its Seq is 0 if there is none
-	Grants  []Grant  // one for each user who was asked about
-	Viewers *Viewers // nil if none of those users is a viewer
+	Message               // the stored update; its Seq is 0 if there is none
+	Grants  []Grant       // one for each user who was asked about
+	Viewers *Viewers      // nil if none of those users is a viewer
+	Term    Term          // in which the viewers' leases were written
+	Life    time.Duration // until the update's ttl ends; 0 if it has none
 }
 
 // Grant is what a user may do with a resource.
@@ -39,18 +41,18 @@ type Viewers struct {
 
 // Get returns a resource's update and its viewers.
 func (s *Store) Get(ctx context.Context, tag string) (Snapshot, error) {
-	return s.read(ctx, s.call(tag, nil, 0, true))
+	return s.read(ctx, tag, nil, 0)
 }
 
 // Read subscribes this node to a resource, and then returns its update and some users' grants. Each of these users who is a
-// viewer counts as present for the next eight seconds. The update's text is left out if its seq is have.
+// viewer gets a new lease. The update's text is left out if its seq is have.
 func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
 	err := s.o.Bus.FollowResource(ctx, tag)
 	if err != nil {
 		return Snapshot{}, err
 	}
 
-	snapshot, err := s.read(ctx, s.call(tag, userIDs, have, false))
+	snapshot, err := s.read(ctx, tag, userIDs, have)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -76,7 +78,16 @@ func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int
 	return snapshot, nil
 }
 
-func (s *Store) read(ctx context.Context, call redisx.Call) (Snapshot, error) {
+func (s *Store) read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
+	term := s.recentTerm(ctx)
+
+	length := shortLease
+	if term.Long {
+		length = longLease
+	}
+
+	call := s.call(tag, userIDs, have, len(userIDs) == 0, length.Milliseconds(), term.Death)
+
 	reply, err := s.run(ctx, readScript, call).Slice()
 	if err != nil {
 		return Snapshot{}, redisx.Unavailable("read a live resource", err)
@@ -86,8 +97,12 @@ func (s *Store) read(ctx context.Context, call redisx.Call) (Snapshot, error) {
 	now := numbers[0]
 	until := func(ms int64) time.Duration { return time.Duration(max(ms-now, 0)) * time.Millisecond }
 
-	snapshot := Snapshot{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3]}
+	snapshot := Snapshot{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3], Term: term}
 	snapshot.Text, _ = reply[1].(string)
+	snapshot.Life = time.Duration(numbers[6]) * time.Millisecond
+
+	s.ledger.replace(numbers[7:])
+	s.mark(ctx, s.appendMark(nil, ThingOf(tag), numbers[7:]))
 
 	for _, score := range listOf[int64](reply[2]) {
 		snapshot.Grants = append(snapshot.Grants, Grant{Left: until(score / 2), Viewer: score%2 == 1, RetryIn: until(-score)})
@@ -113,9 +128,10 @@ func listOf[T any](reply any) []T {
 
 // The kinds of Message.
 const (
-	Updated       = "u"
-	AccessChanged = "a"
-	ViewerJoined  = "v"
+	Updated        = "u"
+	Expiring       = "e" // follows an update whose ttl ends soon
+	AccessChanged  = "a"
+	ViewersChanged = "v"
 )
 
 // Message is what the scripts announce on a resource's channel, as "<kind> <epoch> <seq> <prev> <text>".
@@ -124,7 +140,7 @@ type Message struct {
 	Epoch int64
 	Seq   int64
 	Prev  int64  // the seq before an update, or the epoch before a change of access
-	Text  string // an update's JSON, or the users whose access has changed, one on each line
+	Text  string // an update's JSON, its ttl in ms, or the users whose access has changed, one on each line
 }
 
 // ParseMessage parses a message from a resource's channel. The result shares the payload's memory.

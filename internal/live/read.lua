@@ -1,59 +1,95 @@
--- Reads a resource's update and some users' grants at one moment. Those of the users who are viewers get a new lease.
--- Nobody ever removes a lease, so a reload or a second tab cannot make a viewer flicker, and a dead node needs no cleanup.
+-- Reads a resource's update and some users' grants at one moment. Those of the users who are viewers get a new lease, and
+-- an update without a ttl is kept for longer if any of them has a grant.
 --
--- ARGV  3 the seq whose message the caller does not need; 4 1 to list the viewers even if none of the users is one
--- Reply {now, epoch, seq, prev, number of viewers or -1, end of the first lease}, the message or '', the users' scores,
---       and the first viewers
---#include resource.lua
+-- ARGV  3 the seq whose message the caller does not need; 4 1 to list the viewers even if none of the users is one;
+--       5 the length of a new lease in ms; 6 when a node last died, in Unix ms
+-- Reply {now, epoch, seq, prev, number of viewers or -1, end of the first lease, ms until the update's ttl ends or 0,
+--       the update's footprints before and after}, the message or '', the users' scores, and the first viewers
+--#include viewers.lua
+--#settings DEFAULT_TTL_MS SHORT_LEASE_MS LONG_LEASE_MS
 
-local LEASE_MS = 8000
 local MAX_LISTED = 100
 local MAX_REMOVED = 1000
+local MIN_EXTENSION_MS = 300000
 
-local ids, members = usersFrom(5)
+local ids, members = usersFrom(7)
 local epoch, scores = scoresOf(members)
 
-local seq, prev, _, _, _, offset = updateIn(updateKey)
+local seq, prev, _, expiry, size, offset, expiryAt = updateIn(updateKey)
 local message = offset and seq ~= ARGV[3] and redis.call('GETRANGE', updateKey, offset, -1) or ''
 
-local leases, viewers = {}, {}
+-- The shards of a Cluster have different clocks, so a new lease must begin after the death by both.
+local death = tonumber(ARGV[6])
+local leaseEnd = int(math.max(now, death + 1) + ARGV[5])
+
+local leases, viewers, watched = {}, {}, false
 for i, score in ipairs(scores) do
+  watched = watched or score > 2 * now + 1
+
   if score > 2 * now + 1 and score % 2 == 1 then
     local last = #leases
-    leases[last + 1], leases[last + 2] = int(now + LEASE_MS), ids[i]
+    leases[last + 1], leases[last + 2] = leaseEnd, ids[i]
     viewers[last + 1], viewers[last + 2] = '0', ids[i]
   end
 end
 
+local life, newExpiry = 0, expiry
+
+local function extendUpdate()
+  local second = expirySecond(DEFAULT_TTL_MS)
+  redis.call('PEXPIRE', updateKey, DEFAULT_TTL_MS) -- this write comes first, for a full Redis
+  redis.call('SETRANGE', updateKey, expiryAt, int(second))
+  newExpiry = second
+end
+
+if offset and not expiryAt then
+  life = math.max(redis.call('PTTL', updateKey), 1)
+elseif offset and watched and expiry * 1000 < now + DEFAULT_TTL_MS - MIN_EXTENSION_MS then
+  pcall(extendUpdate) -- a Redis that rejects writes can still serve the update
+end
+
 local count, firstEnd, listed = -1, 0, {}
 
-local function renewViewers()
-  local ended = redis.call('ZRANGEBYSCORE', leasesKey, '-inf', int(now), 'LIMIT', 0, MAX_REMOVED)
-  if #ended > 0 or #leases > 0 then
-    -- No user has the ID ''. A deletion comes first, so that the leases are renewed in a full Redis too.
-    redis.call('ZREM', leasesKey, '', unpack(ended))
-    redis.call('ZREM', viewersKey, '', unpack(ended))
+-- Shortens the long leases that began before the last death. The living nodes renew theirs before they end.
+local function shortenLeases()
+  local old = redis.call('ZRANGEBYSCORE', leasesKey, '(' .. int(now + SHORT_LEASE_MS), int(death + LONG_LEASE_MS), 'LIMIT', 0, MAX_REMOVED)
+  if #old > 0 then
+    unlockViewers()
+    redis.call('ZADD', leasesKey, unpack(scored(old, math.min(death, now) + SHORT_LEASE_MS)))
   end
+  return #old
+end
 
+local function renewViewers()
   if #leases > 0 then
+    unlockViewers()
     redis.call('ZADD', leasesKey, unpack(leases))
-    local joined = redis.call('ZADD', viewersKey, unpack(viewers))
-    redis.call('PEXPIRE', leasesKey, LEASE_MS)
-    redis.call('PEXPIRE', viewersKey, LEASE_MS)
-    if joined > 0 then
+    if redis.call('ZADD', viewersKey, unpack(viewers)) > 0 then
       announce('v 0 0 0 ')
     end
   end
 
+  local shortened = death + LONG_LEASE_MS > now and shortenLeases() or 0
+
+  local ended = redis.call('ZRANGEBYSCORE', leasesKey, '-inf', int(now), 'LIMIT', 0, MAX_REMOVED)
+  if #ended > 0 then
+    redis.call('ZREM', leasesKey, unpack(ended))
+    redis.call('ZREM', viewersKey, unpack(ended))
+  end
+
+  if #leases + shortened > 0 then
+    expireViewers()
+  end
+
   listed = redis.call('ZRANGE', viewersKey, 0, MAX_LISTED - 1)
-  firstEnd = tonumber(redis.call('ZRANGE', leasesKey, 0, 0, 'WITHSCORES')[2] or 0)
+  firstEnd = shortened == MAX_REMOVED and now or tonumber(redis.call('ZRANGE', leasesKey, 0, 0, 'WITHSCORES')[2] or 0)
   count = redis.call('ZCOUNT', leasesKey, '(' .. int(now), '+inf')
 end
 
 if ARGV[4] == '1' then
   renewViewers()
 elseif #leases > 0 then
-  pcall(renewViewers) -- a Redis that rejects writes can still serve the update
+  pcall(renewViewers)
 end
 
-return {{now, epoch, seq + 0, prev + 0, count, firstEnd}, message, scores, listed}
+return {{now, epoch, seq + 0, prev + 0, count, firstEnd, life, expiry, size, newExpiry, size}, message, scores, listed}

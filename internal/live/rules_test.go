@@ -365,7 +365,6 @@ func TestGrantsKeepToATenthOfTheMemory(t *testing.T) {
 
 	for _, workspace := range []string{"acme", strings.Repeat("w", 80)} {
 		server := redistest.StartAlone(t, "--maxmemory", fmt.Sprint(maxMemory))
-		rdb := server.Client()
 		g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_LIVE_LIMIT=off")
 
 		// Deleting a resource leaves its entries in the users' indexes.
@@ -380,13 +379,43 @@ func TestGrantsKeepToATenthOfTheMemory(t *testing.T) {
 			call(t, g, "DELETE", fmt.Sprintf("/live?about=%d&workspace=%s", round, workspace), "")
 		}
 
-		used, err := rdb.Eval(t.Context(), `local sum = 0
-			for _, key in ipairs(redis.call('KEYS', '*live*')) do sum = sum + redis.call('MEMORY', 'USAGE', key) end
-			return sum`, nil).Int64()
+		used, err := liveBytes(t, server)
 		if err != nil || status != http.StatusTooManyRequests || used > maxMemory/10 {
 			t.Errorf("%s: status %d with %d bytes: %v", workspace, status, used, err)
 		}
 	}
+}
+
+func TestGrantsForNamesOfDifferentLengthsKeepToATenthOfTheMemory(t *testing.T) {
+	t.Parallel()
+
+	const maxMemory = 30 << 20
+
+	server := redistest.StartAlone(t, "--maxmemory", fmt.Sprint(maxMemory))
+	g := apptest.Start(t, "REDIS_URL="+server.URL(), "HERALD_LIVE_LIMIT=off")
+
+	status := http.StatusOK
+	for round := 0; round < 100 && status == http.StatusOK; round++ {
+		var users []string
+		for i := range 100 {
+			users = append(users, fmt.Sprintf(`"user-%d-%d"`, round, i))
+		}
+
+		for _, name := range []string{fmt.Sprintf(`"%0128d","ttl":"1h"`, round), fmt.Sprintf(`"%d","ttl":"2h"`, round)} {
+			status = g.Backend("POST", "/live/access", fmt.Sprintf(`{"about":%s,"allow":[%s]}`, name, strings.Join(users, ","))).Status
+		}
+	}
+
+	used, err := liveBytes(t, server)
+	if err != nil || status != http.StatusTooManyRequests || used > maxMemory/10 {
+		t.Errorf("status %d with %d bytes: %v", status, used, err)
+	}
+}
+
+func liveBytes(t *testing.T, server *redistest.Server) (int64, error) {
+	return server.Client().Eval(t.Context(), `local sum = 0
+		for _, key in ipairs(redis.call('KEYS', '*live*')) do sum = sum + redis.call('MEMORY', 'USAGE', key) end
+		return sum`, nil).Int64()
 }
 
 func TestRemoveAllEndsGrantsAndKeepsOtherData(t *testing.T) {

@@ -212,6 +212,10 @@ func (r *updateRow) Value(name string) string {
 	case "channel":
 		return r.channel
 	case "ttl":
+		if r.TTL == 0 {
+			return ""
+		}
+
 		return decimal(r.TTL.Milliseconds())
 	case "version":
 		return r.Version

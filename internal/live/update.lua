@@ -1,6 +1,6 @@
 -- Stores and announces live updates. `room` is how many bytes live data may still grow by, and `reserve` is the part of
 -- it that new resources may not use. `window` is the key of the rate limit that all updates count toward, or '' if Go has
--- applied the limit. `command` is PUBLISH or SPUBLISH, `ttl` is in ms, and `size` is for the ledger.
+-- applied the limit. `command` is PUBLISH or SPUBLISH, `ttl` is in ms or '', and `size` is for the ledger.
 --
 -- Reply the clock in µs, and what the limiter's admit has returned, or a wait of -1; then for each update that it admits:
 --       outcome, seq, and the expiry second and size of what was stored before and of what is stored now
@@ -8,6 +8,7 @@
 --#keys update grants
 --#fields channel ttl version size message
 --#include common.lua
+--#settings DEFAULT_TTL_MS MAX_RENEW_MS
 
 local STORED, STALE, FULL = 0, 1, 2
 
@@ -31,14 +32,17 @@ if window ~= '' then
 end
 
 local microsText = int(micros)
-local row, ttl, expiry, expiryText
+local row, ttl, life, expiry, expiryText, endsSoon
 
 for i = 1, math.min(rowCount, reply[2]) do
   row = rowAt(i, row)
 
   if row.ttl ~= ttl then
-    ttl, expiry = row.ttl, expirySecond(row.ttl + 0)
-    expiryText = int(expiry)
+    ttl = row.ttl
+    life = ttl == '' and int(DEFAULT_TTL_MS) or ttl
+    expiry = expirySecond(life + 0)
+    expiryText = (ttl == '' and '0' or '') .. int(expiry)
+    endsSoon = life + 0 <= MAX_RENEW_MS -- otherwise the nodes learn of the end from their next read
   end
 
   local prev, _, oldVersion, oldExpiry, oldSize = updateIn(row.update)
@@ -57,8 +61,11 @@ for i = 1, math.min(rowCount, reply[2]) do
     local chain = (seq == micros and microsText or int(seq)) .. ' ' .. prev .. ' '
     local version = row.version ~= '' and row.version or oldVersion
 
-    redis.call('SET', row.update, chain .. version .. ' ' .. expiryText .. ' ' .. row.size .. ' ' .. row.message, 'PX', ttl)
+    redis.call('SET', row.update, chain .. version .. ' ' .. expiryText .. ' ' .. row.size .. ' ' .. row.message, 'PX', life)
     redis.call(command, row.channel, 'u ' .. (epoch or '0') .. ' ' .. chain .. row.message)
+    if endsSoon then
+      redis.call(command, row.channel, 'e 0 ' .. chain .. ttl)
+    end
   end
 
   local last = 6 * i - 2

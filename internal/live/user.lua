@@ -23,10 +23,14 @@ if left > 0 or ARGV[1] ~= 'index' then
   return {left, 0, 0, 0, 0}
 end
 
--- The last entry stands for all. With an entry of over 64 bytes, Redis no longer stores a small set compactly.
+-- The last 128 entries stand for all. With an entry of over 64 bytes, Redis no longer stores a small set compactly.
 local function footprint()
-  local length = #(redis.call('ZRANGE', indexKey, -1, -1)[1] or '')
-  return footprintOf(indexKey, #indexKey + (length > 64 and 1000 or 100), length + 110)
+  local entries, total, base = redis.call('ZRANGE', indexKey, -128, -1), 0, 100
+  for _, entry in ipairs(entries) do
+    total = total + #entry
+    base = #entry > 64 and 1000 or base
+  end
+  return footprintOf(indexKey, #indexKey + base, math.ceil(total / math.max(#entries, 1)) + 110)
 end
 
 local life = ARGV[4] + REFUSAL_MS -- the grant itself is made a little later

@@ -14,9 +14,10 @@ const (
 	MaxUpdateBytes = 16 << 10 // bytes in the message of a live update
 	MaxWatches     = 50       // resources that one connection watches
 
-	maxVersion     = 1 << 53
-	defaultLiveTTL = time.Hour
-	maxUpdateTTL   = 30 * 24 * time.Hour
+	maxVersion   = 1 << 53
+	maxUpdateTTL = 30 * 24 * time.Hour
+	// DefaultLiveTTL is how long a grant or an unwatched update lasts without a ttl.
+	DefaultLiveTTL = time.Hour
 	// MaxGrantTTL is how long a grant can last.
 	MaxGrantTTL = 24 * time.Hour
 )
@@ -24,14 +25,14 @@ const (
 // LiveUpdate is the body of POST /live.
 type LiveUpdate struct {
 	Thing
-	Message string // JSON
-	Version string // a decimal integer; "" if there is none
-	TTL     time.Duration
+	Message string        // JSON
+	Version string        // a decimal integer; "" if there is none
+	TTL     time.Duration // 0 if there is none
 }
 
 // ParseLiveUpdate parses and validates the body of POST /live. Its errors are *FieldError.
 func ParseLiveUpdate(body []byte) (LiveUpdate, error) {
-	u := LiveUpdate{TTL: defaultLiveTTL}
+	var u LiveUpdate
 
 	err := u.parse(body, []string{fieldMessage, "version", "ttl"}, func(name string, value []byte) (err error) {
 		switch {
@@ -62,13 +63,13 @@ type LiveAccess struct {
 	Thing
 	Allow, Deny []string // user IDs, sorted
 	TTL         time.Duration
-	Viewers     bool
-	NoWorkspace bool // the caller has not forgotten the workspace, but means none
+	Viewers     *bool // nil leaves each grant's flag as it is
+	NoWorkspace bool  // the caller has not forgotten the workspace, but means none
 }
 
 // ParseLiveAccess parses and validates the body of POST /live/access. Its errors are *FieldError.
 func ParseLiveAccess(body []byte) (LiveAccess, error) {
-	a := LiveAccess{TTL: defaultLiveTTL}
+	a := LiveAccess{TTL: DefaultLiveTTL}
 
 	err := a.parse(body, []string{"allow", "deny", "ttl", "viewers", FieldNoWorkspace}, func(name string, value []byte) (err error) {
 		switch name {
@@ -81,7 +82,7 @@ func ParseLiveAccess(body []byte) (LiveAccess, error) {
 		case FieldNoWorkspace:
 			a.NoWorkspace, err = parseBool(value)
 		default:
-			a.Viewers, err = parseBool(value)
+			a.Viewers, err = parseFlag(value)
 		}
 
 		return err

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -11,10 +12,8 @@ import (
 const (
 	maxReads      = 128 // in flight at once
 	retryInterval = time.Second
-
-	// checkSeconds is how long a resource may be silent before its watches are checked. A Redis Cluster can lose a
-	// message between two of its servers without telling any subscriber.
-	checkSeconds = 30
+	// catchUpTime is how long a message may take to follow a read that has already seen its change.
+	catchUpTime = 2 * time.Second
 )
 
 // suspend stops sending to a watch until Redis has been asked about it. A read that is already in flight does not count.
@@ -63,9 +62,9 @@ func (d *Dispatcher) startReads() {
 	}
 }
 
-func pop(queue *[]*resource) *resource {
+func pop[T any](queue *[]T) T {
 	first := (*queue)[0]
-	(*queue)[0] = nil
+	clear((*queue)[:1])
 	*queue = (*queue)[1:]
 
 	return first
@@ -112,7 +111,7 @@ func (d *Dispatcher) beginCheck(w *watch) bool {
 		return w.state == allowed
 	}
 
-	w.unpaid = w.unpaid && !d.admit(w.client.sock.UserID)
+	w.unpaid = w.unpaid && !d.o.Admit(w.client.sock.UserID)
 	if w.unpaid {
 		w.resource.wakeBy(d.now)
 		return false
@@ -138,13 +137,20 @@ func (d *Dispatcher) endRead(r *resource) {
 func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, err error) {
 	r.failing = err != nil
 
-	if snapshot.Viewers != nil {
+	if snapshot.Viewers != nil && len(r.watches) > 0 {
 		d.learnViewers(r, snapshot)
+	}
+	if snapshot.Life > 0 {
+		r.checkBy(d.now + snapshot.Life)
 	}
 
 	current := &update{Message: snapshot.Message}
 
 	for i, w := range batch {
+		if err != nil || snapshot.Grants[i].Viewer {
+			d.noteLease(w, snapshot)
+		}
+
 		switch {
 		case w.state == allowed && err == nil && w.epoch != snapshot.Epoch: // it could be sent no viewers
 			d.suspend(w)
@@ -171,22 +177,22 @@ func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {
 	w.resource.wakeBy(w.expires)
 
 	if w.viewer {
-		d.viewersOf(w.resource) // so that the lease is renewed, even if this read could not write it
+		w.client.sock.RequireReconnect()
+	} else {
+		d.unlist(w)
 	}
 
 	arrived := w.held // during the read
 	w.held = nil
 
-	// An update's end sends no frame. But if updates were lost, one may have come and expired.
-	changed := current.Seq != w.seq
-	if current.Seq == 0 {
-		changed = w.missed
-	}
+	// If updates were lost, one may have come and expired.
+	changed := current.Seq != w.seq || (current.Seq == 0 && w.missed)
 	if changed || w.answer {
 		w.held = current
+	} else {
+		w.missed = false
 	}
 
-	w.missed = false
 	d.flush(w)
 
 	if arrived != nil && arrived.Seq > current.Seq {
@@ -201,7 +207,7 @@ func (d *Dispatcher) deny(w *watch, retryIn time.Duration) {
 	}
 
 	if !w.answer { // a poll that claims to have been answered has paid almost nothing
-		d.admit(w.client.sock.UserID)
+		d.o.Admit(w.client.sock.UserID)
 	}
 
 	w.client.sock.Send("live", append(frame, '}'))
@@ -220,8 +226,26 @@ func (d *Dispatcher) second() int32 { return int32(d.now / time.Second) }
 // wakeBy makes tick look at the resource at the given time, or earlier.
 func (r *resource) wakeBy(at time.Duration) { r.due = min(r.due, at) }
 
-// tick does what has come due: it checks grants that have ended, repeats failed reads, and keeps the viewers current.
+// checkBy has all watches checked within a second after the given time, unless an update comes first.
+func (r *resource) checkBy(at time.Duration) {
+	r.checkAt = min(r.checkAt, int32(at/time.Second)+1)
+	r.wakeBy(time.Duration(r.checkAt) * time.Second)
+}
+
+// nextCheck returns the checkAt of a resource that stays silent from now on.
+func (d *Dispatcher) nextCheck() int32 { return int32(d.nextRenewal() / time.Second) }
+
+// nextRenewal returns a time within live.MaxRenewInterval. It is random, so that resources take turns.
+func (d *Dispatcher) nextRenewal() time.Duration {
+	return d.now + live.MaxRenewInterval - rand.N(live.MaxRenewInterval/6)
+}
+
+// tick does what has come due: it checks grants and updates that have ended, repeats failed reads, and keeps the viewers
+// current.
 func (d *Dispatcher) tick() {
+	d.keepLeases()
+	d.peekAtQuiet()
+
 	for _, r := range d.resources {
 		if r.due > d.now {
 			continue
@@ -229,11 +253,11 @@ func (d *Dispatcher) tick() {
 
 		silent := r.checkAt <= d.second()
 		if silent {
-			r.checkAt = d.second() + checkSeconds
+			r.checkAt = d.nextCheck()
 		}
 
 		r.due = time.Duration(r.checkAt) * time.Second
-		renew := d.viewersAreDue(r)
+		renew := d.viewersAreDue(r, silent)
 
 		for _, w := range r.watches {
 			switch {

@@ -48,7 +48,7 @@ func (d *Dispatcher) deliver(r *resource, messages []*update) {
 		case live.AccessChanged:
 			d.changeAccess(r, first.Message)
 			r.renewViewersBy(d.now)
-		case live.ViewerJoined:
+		case live.ViewersChanged:
 			r.renewViewersBy(d.now)
 		}
 
@@ -104,10 +104,9 @@ func (d *Dispatcher) deliverUpdates(r *resource, updates []*update) {
 	// A watch is ahead if its read has overtaken the subscription, which soon catches up. If it stays ahead, a failover
 	// has taken its update back.
 	if ahead {
-		r.checkAt = min(r.checkAt, d.second()+2)
-		r.wakeBy(d.now + 2*time.Second)
+		r.checkBy(d.now + catchUpTime)
 	} else {
-		r.checkAt = d.second() + checkSeconds
+		r.checkAt = d.nextCheck()
 	}
 }
 
@@ -127,6 +126,7 @@ func (d *Dispatcher) pass(w *watch, u *update) {
 
 	if w.held != nil {
 		d.skipped.Add(1)
+		w.missed = true
 	}
 	w.held = u
 
@@ -147,6 +147,7 @@ func (d *Dispatcher) flush(w *watch) {
 		w.seq = u.Seq
 		w.held = nil
 		w.answer = false
+		w.missed = false
 		d.sent.Add(1)
 	}
 
@@ -154,10 +155,19 @@ func (d *Dispatcher) flush(w *watch) {
 }
 
 func (d *Dispatcher) framesFor(w *watch, u *update) *hub.Frames {
-	if w.answer {
-		expiresIn := `,"expiresIn":` + strconv.FormatInt(max(w.expires-d.now, 0).Milliseconds(), 10)
+	var fields string
 
-		return &hub.Frames{List: []notify.Frame{u.frame(w.resource.head(), expiresIn)}}
+	switch {
+	case w.answer && w.viewer:
+		fields = w.expiresIn(d.now)
+	case w.answer:
+		fields = w.expiresIn(d.now) + `,"viewers":false`
+	case w.missed && u.Seq != 0 && u.Prev == 0: // the page would take it for the first update since it saw none
+		fields = `,"missed":true`
+	}
+
+	if fields != "" {
+		return &hub.Frames{List: []notify.Frame{u.frame(w.resource.head(), fields)}}
 	}
 
 	if u.frames == nil {
@@ -165,6 +175,10 @@ func (d *Dispatcher) framesFor(w *watch, u *update) *hub.Frames {
 	}
 
 	return u.frames
+}
+
+func (w *watch) expiresIn(now time.Duration) string {
+	return `,"expiresIn":` + strconv.FormatInt(max(w.expires-now, 0).Milliseconds(), 10)
 }
 
 // offer sends frames unless the client has a backlog. In that case its watches are flushed once the backlog is gone.

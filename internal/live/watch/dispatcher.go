@@ -13,6 +13,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,13 +27,25 @@ import (
 // Store reads live resources. live.Store implements it.
 type Store interface {
 	Read(ctx context.Context, tag string, userIDs []string, have int64) (live.Snapshot, error)
+	Peek(ctx context.Context, tags []string) []live.Head
+	Leave(ctx context.Context, users map[string][]string)
+	RenewNode(ctx context.Context, hasViewers bool)
+	Term() live.Term
+}
+
+// Options configures a Dispatcher.
+type Options struct {
+	// Admit counts a watch toward its user's request limit, and returns false if it must wait.
+	Admit func(userID string) bool
+	// Lossy says that Redis can lose a message without telling any subscriber, as a Cluster can between its servers.
+	Lossy bool
 }
 
 // Dispatcher holds this node's watches. Its exported methods are safe for concurrent use, and only Open blocks.
 type Dispatcher struct {
 	// Static after construction.
 	store Store
-	admit func(userID string) bool
+	o     Options
 	start time.Time
 	work  chan struct{} // holds a token while inbox or tasks may have something; never closed
 
@@ -51,6 +64,9 @@ type Dispatcher struct {
 	unread     []*resource            // the resources of pending that are not being read, oldest first
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
+	leases     leases
+	peeks      int32         // rounds of peekAtQuiet so far
+	peekAt     time.Duration // of the next round
 	background sync.WaitGroup
 
 	watches, sent, skipped atomic.Int64
@@ -60,6 +76,7 @@ type Dispatcher struct {
 type received struct {
 	messages []*update
 	bytes    int
+	life     time.Duration // of the last update, if its ttl ends soon
 }
 
 // maxReceivedBytes limits a received. Beyond it the oldest messages are dropped. That is safe for a denial too, because the
@@ -69,11 +86,10 @@ const maxReceivedBytes = 256 << 10
 // tickInterval is how precisely grants end, and viewers are renewed.
 const tickInterval = 200 * time.Millisecond
 
-// New returns a Dispatcher. admit counts a watch toward its user's request limit, and returns false if it must wait. Run
-// must be called.
-func New(h *hub.Hub, store Store, admit func(userID string) bool) *Dispatcher {
+// New returns a Dispatcher. Run must be called.
+func New(h *hub.Hub, store Store, o Options) *Dispatcher {
 	return &Dispatcher{
-		store: store, admit: admit, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
+		store: store, o: o, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
 		resources: map[string]*resource{}, clients: map[*hub.Socket]*client{},
 		inbox: map[*resource]*received{}, pending: map[*resource][]*watch{},
 	}
@@ -89,7 +105,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 
 	for {
 		ticks := ticker.C
-		if len(d.resources) == 0 {
+		if len(d.resources) == 0 && d.leases.idle() {
 			ticks = nil
 		}
 
@@ -116,6 +132,10 @@ func (d *Dispatcher) round() {
 	// The messages come first. A read that starts in this round then knows at least as much as all of them.
 	for r, in := range inbox {
 		d.deliver(r, in.messages)
+
+		if in.life > 0 {
+			r.checkBy(d.now + in.life)
+		}
 	}
 
 	for _, task := range tasks {
@@ -156,6 +176,23 @@ func (d *Dispatcher) Receive(tag, payload string) (watched bool) {
 		d.inbox[r] = in
 	}
 
+	in.add(message)
+	wakeup.Send(d.work)
+
+	return true
+}
+
+func (in *received) add(message live.Message) {
+	switch message.Kind {
+	case live.Expiring: // it stays out of the list, so that consecutive updates can be sent as one piece
+		ms, _ := strconv.Atoi(message.Text)
+		in.life = time.Duration(ms) * time.Millisecond
+
+		return
+	case live.Updated:
+		in.life = 0
+	}
+
 	in.messages = append(in.messages, &update{Message: message})
 	in.bytes += len(message.Text) + frameOverhead
 
@@ -163,10 +200,6 @@ func (d *Dispatcher) Receive(tag, payload string) (watched bool) {
 		in.bytes -= len(in.messages[0].Text) + frameOverhead
 		in.messages = in.messages[1:]
 	}
-
-	wakeup.Send(d.work)
-
-	return true
 }
 
 // Missed implements pubsub.Resources.

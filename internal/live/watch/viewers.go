@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	renewInterval    = 3 * time.Second        // of the viewers' leases, which last for eight
+	renewInterval    = 3 * time.Second        // of short leases, which last for eight
 	minRenewInterval = 700 * time.Millisecond // while viewers come and go
 )
 
@@ -28,8 +28,9 @@ const (
 type viewerList struct {
 	frames     *hub.Frames
 	pollFrames *hub.Frames // with the digest, by which the next poll says what it has
-	digest     uint32      // never 0
-	epoch      int64       // in which the list was read
+	digest     uint32      // 0 only before the first read
+	count      int
+	epoch      int64 // in which the list was read
 
 	renewedAt time.Duration
 	due       time.Duration // of the next renewal, which also reads the list
@@ -37,11 +38,19 @@ type viewerList struct {
 
 func (d *Dispatcher) viewersOf(r *resource) *viewerList {
 	if r.viewers == nil {
-		r.viewers = &viewerList{renewedAt: d.now, due: d.now + renewInterval}
+		r.viewers = &viewerList{renewedAt: d.now, due: d.nextRenewal()}
 		r.wakeBy(r.viewers.due)
+		d.leases.lists++
 	}
 
 	return r.viewers
+}
+
+func (d *Dispatcher) dropViewers(r *resource) {
+	if r.viewers != nil {
+		r.viewers = nil
+		d.leases.lists--
+	}
 }
 
 // learnViewers keeps the viewers of a snapshot, and plans the next renewal.
@@ -59,7 +68,7 @@ func (d *Dispatcher) learnViewers(r *resource, snapshot live.Snapshot) {
 	head, fields := live.ThingOf(r.tag).FrameHead("viewers"), object[1:]
 	list.frames = &hub.Frames{List: []notify.Frame{{Event: "viewers", JSON: fmt.Sprintf("%s,%s", head, fields)}}}
 	list.pollFrames = &hub.Frames{List: []notify.Frame{{Event: "viewers", JSON: fmt.Sprintf(`%s,"digest":%d,%s`, head, digest, fields)}}}
-	list.digest, list.epoch = digest, snapshot.Epoch
+	list.digest, list.epoch, list.count = digest, snapshot.Epoch, snapshot.Viewers.Count
 	r.wakeBy(d.now)
 }
 
@@ -71,20 +80,21 @@ func (r *resource) renewViewersBy(at time.Duration) {
 	}
 }
 
-// viewersAreDue reports whether the leases of a resource's viewers must be renewed now.
-func (d *Dispatcher) viewersAreDue(r *resource) (due bool) {
+// viewersAreDue reports whether the leases of a resource's viewers must be renewed now. With checked, all of its watches
+// are about to be read anyway.
+func (d *Dispatcher) viewersAreDue(r *resource, checked bool) (due bool) {
 	list := r.viewers
 	if list == nil {
 		return false
 	}
 
-	due = list.due <= d.now
-	if due && !slices.ContainsFunc(r.watches, func(w *watch) bool { return w.viewer }) {
-		r.viewers = nil
+	due = checked || list.due <= d.now
+	if due && !slices.ContainsFunc(r.watches, func(w *watch) bool { return w.listed }) {
+		d.dropViewers(r)
 		return false
 	}
 	if due {
-		list.renewedAt, list.due = d.now, d.now+renewInterval
+		list.renewedAt, list.due = d.now, max(d.nextRenewal(), r.due)
 	}
 
 	r.wakeBy(list.due)
@@ -95,7 +105,13 @@ func (d *Dispatcher) viewersAreDue(r *resource) (due bool) {
 // sendViewers sends the viewers to a watch that is allowed, if they have changed and its last frame is old enough.
 func (d *Dispatcher) sendViewers(w *watch) {
 	list := w.resource.viewers
-	if !w.viewer || w.answer || list == nil || list.digest == w.viewersDigest {
+	if !w.viewer && w.viewersDigest != 0 {
+		list = noViewers(w)
+	} else if !w.viewer || list == nil || list.frames == nil {
+		return
+	}
+
+	if w.answer || list.digest == w.viewersDigest {
 		return
 	}
 
@@ -115,4 +131,12 @@ func (d *Dispatcher) sendViewers(w *watch) {
 	if d.offer(w.client, frames) {
 		w.viewersDigest, w.viewersStep = list.digest, step
 	}
+}
+
+// noViewers returns the list for a page whose grant has lost its viewers.
+func noViewers(w *watch) *viewerList {
+	frame := live.ThingOf(w.resource.tag).FrameHead("viewers") + `,"count":0,"users":[]}`
+	frames := &hub.Frames{List: []notify.Frame{{Event: "viewers", JSON: frame}}}
+
+	return &viewerList{frames: frames, pollFrames: frames, epoch: w.epoch}
 }

@@ -17,7 +17,7 @@ type resource struct {
 	watches []*watch
 	viewers *viewerList   // nil until a watch is a viewer's
 	due     time.Duration // when tick must look at the watches
-	checkAt int32         // the second in which all watches are checked, in case a message was lost unnoticed
+	checkAt int32         // the second in which all watches are checked, unless an update comes first
 	failing bool          // its last read has failed
 }
 
@@ -47,8 +47,9 @@ type watch struct {
 	queued bool // it is in Dispatcher.pending
 	unpaid bool // it has not been counted toward the user's request limit yet
 	answer bool // the page waits for the answer to its watch
-	missed bool // updates may have been lost since the last check
+	missed bool // updates may have been lost or skipped since the page's
 	viewer bool
+	listed bool // a read may have given its user a lease
 }
 
 // state says whether a watch may be sent anything.
@@ -161,7 +162,7 @@ func (d *Dispatcher) insert(sock *hub.Socket, tag string) *watch {
 
 	r := d.resources[tag]
 	if r == nil {
-		r = &resource{tag: tag, checkAt: d.second() + checkSeconds}
+		r = &resource{tag: tag, checkAt: d.nextCheck()}
 		d.resources[tag] = r
 	}
 
@@ -183,6 +184,7 @@ func (d *Dispatcher) remove(w *watch) {
 	c, r := w.client, w.resource
 	w.state = ended
 	d.watches.Add(-1)
+	d.unlist(w)
 
 	last := r.watches[len(r.watches)-1]
 	last.index = w.index
@@ -195,6 +197,7 @@ func (d *Dispatcher) remove(w *watch) {
 
 	if len(r.watches) == 0 {
 		delete(d.resources, r.tag)
+		d.dropViewers(r)
 	}
 	if len(c.watches) == 0 {
 		delete(d.clients, c.sock)

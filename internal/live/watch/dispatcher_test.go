@@ -1,0 +1,65 @@
+package watch
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"herald/hub"
+	"herald/internal/live"
+)
+
+// peeked is a Store that only answers Peek.
+type peeked struct {
+	Store
+	head live.Head
+}
+
+func (p peeked) Peek(_ context.Context, tags []string) []live.Head {
+	return slices.Repeat([]live.Head{p.head}, len(tags))
+}
+
+func TestALostMessageIsNoticedWithinNinetySeconds(t *testing.T) {
+	for name, row := range map[string]struct {
+		head             live.Head
+		checked, renewed bool
+	}{
+		"nothing":  {live.Head{Seq: 5, Epoch: 2, Viewers: 1}, false, false},
+		"update":   {live.Head{Seq: 6, Epoch: 2, Viewers: 1}, true, false},
+		"denial":   {live.Head{Seq: 5, Epoch: 3, Viewers: 1}, true, false},
+		"viewer":   {live.Head{Seq: 5, Epoch: 2, Viewers: 2}, false, true},
+		"an error": {live.Head{Err: context.DeadlineExceeded}, false, false},
+	} {
+		d := New(new(hub.Hub), peeked{head: row.head}, Options{Lossy: true})
+		r := &resource{checkAt: d.nextCheck(), viewers: &viewerList{count: 1, due: d.nextRenewal()}}
+		r.watches = []*watch{{state: allowed, seq: 5, epoch: 2}}
+		d.resources["tag"] = r
+
+		for ; d.now < 90*time.Second; d.now += tickInterval {
+			d.peekAtQuiet()
+			d.background.Wait()
+
+			for _, task := range d.tasks {
+				task()
+			}
+			d.tasks = nil
+		}
+
+		checked, renewed := r.checkAt <= 95, r.viewers.due <= 95*time.Second
+		if checked != row.checked || renewed != row.renewed {
+			t.Errorf("%s: the watches are checked: %t, and the viewers read: %t", name, checked, renewed)
+		}
+	}
+}
+
+// An update without a ttl has at least 55 minutes left after a read, and must have 25 when its last page closes.
+func TestAQuietResourceIsReadEveryHalfHour(t *testing.T) {
+	d := Dispatcher{now: time.Hour}
+
+	for range 1000 {
+		if wait := time.Duration(d.nextCheck())*time.Second - d.now; wait > 30*time.Minute || wait < 24*time.Minute {
+			t.Fatal(wait)
+		}
+	}
+}
