@@ -1,3 +1,4 @@
+import {now} from '../client/src/clock.js';
 import {textOf} from './content.js';
 import {h} from './dom.js';
 import {selects} from './filter.js';
@@ -18,7 +19,7 @@ export class Announcer {
 
   #view;
   #timer = /** @type {any} */ (0);
-  #announcedAt = 0; // Date.now()
+  #announcedAt = 0; // now()
   #arrived = /** @type {Notification[]} */ ([]); // since then
 
   /** @param {import('./view.js').View} view */
@@ -33,7 +34,7 @@ export class Announcer {
     if (!n.id && 'json' in presenter.contentOf(n)) return;
 
     this.#arrived.push(n);
-    this.#timer ||= setTimeout(() => this.#announce(), Math.max(0, this.#announcedAt + PAUSE - Date.now()));
+    this.#timer ||= setTimeout(() => this.#announce(), Math.max(0, this.#announcedAt + PAUSE - now()));
   }
 
   /** @param {(n: Notification) => Notification|undefined} revise returns a notification as it is now, or undefined to drop it */
@@ -62,7 +63,7 @@ export class Announcer {
     this.#timer = 0;
     if (!arrived.length) return;
 
-    this.#announcedAt = Date.now();
+    this.#announcedAt = now();
     const newest = textOf(presenter.contentOf(arrived[arrived.length - 1]));
     this.node.textContent = arrived.length > 1 ? view.bell.ariaLabel : presenter.text('arrived', newest);
     if (!loaded) return;

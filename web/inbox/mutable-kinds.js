@@ -1,3 +1,5 @@
+import {now} from '../client/src/clock.js';
+
 const RETRY = 5_000; // ms after which a catalogue that could not be fetched is fetched again
 const TIMEOUT = 10_000; // ms for the request
 
@@ -40,7 +42,7 @@ export class MutableKinds {
   #entries = /** @type {Entry[]|undefined} */ (undefined);
   #request = Promise.resolve();
   #fetched = false; // a request has succeeded
-  #dueAt = 0; // Date.now() from which it is fetched again
+  #dueAt = 0; // now() from which it is fetched again
   #changes = 0; // of the pause, which a response that was requested earlier must not undo
 
   pausedUntil = /** @type {string|undefined} */ (undefined);
@@ -108,7 +110,7 @@ export class MutableKinds {
 
   /** @param {() => void} changed is called if a request brings the catalogue */
   watch(changed) {
-    if (this.#herald.userId && Date.now() >= this.#dueAt) this.#request = this.#fetch();
+    if (this.#herald.userId && now() >= this.#dueAt) this.#request = this.#fetch();
 
     const before = this.#entries;
     this.#request.then(() => this.#entries === before || changed());
@@ -135,7 +137,7 @@ export class MutableKinds {
       this.#fetched = true;
     } catch {
       this.#entries ??= [];
-      this.#dueAt = Date.now() + RETRY;
+      this.#dueAt = now() + RETRY;
     }
   }
 }

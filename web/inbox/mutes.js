@@ -1,3 +1,5 @@
+import {now} from '../client/src/clock.js';
+
 const BATCH = 20; // things in one request; their names must fit into its URL
 const RETRY = 5_000; // ms after which a state that could not be fetched is fetched again
 
@@ -25,7 +27,7 @@ export class Mutes {
 
   #herald;
   #states = /** @type {Map<string, MuteState>} */ (new Map()); // replaced when the user may have changed
-  #dueAt = /** @type {Map<string, number>} */ (new Map()); // Date.now() from which a thing is fetched again
+  #dueAt = /** @type {Map<string, number>} */ (new Map()); // now() from which a thing is fetched again
   #queue = /** @type {Thing[]} */ ([]);
 
   /** @param {import('herald-client').Herald} herald */
@@ -63,7 +65,7 @@ export class Mutes {
    */
   watch(thing) {
     const key = keyOf(thing);
-    if (!this.#herald.userId || Date.now() < (this.#dueAt.get(key) ?? 0)) return;
+    if (!this.#herald.userId || now() < (this.#dueAt.get(key) ?? 0)) return;
 
     this.#dueAt.set(key, Infinity);
     if (this.#queue.push(thing) === 1) queueMicrotask(() => this.#flush());
@@ -116,7 +118,7 @@ export class Mutes {
     } catch (error) {
       if (states !== this.#states) return;
 
-      for (const thing of things) this.#dueAt.set(keyOf(thing), Date.now() + RETRY);
+      for (const thing of things) this.#dueAt.set(keyOf(thing), now() + RETRY);
       for (const thing of things) {
         if (!this.get(thing).failed) this.#change(thing, {failed: 'load', error: /** @type {Error} */ (error)});
       }

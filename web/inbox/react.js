@@ -265,8 +265,8 @@ const notWatched = /** @type {LiveState} */ ({denied: false});
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
  * @param {UseLiveOptions<Value>} [options] The same options as in `LiveOptions`. In addition, the
- *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
- *   only when it begins to watch a resource.
+ *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads the other
+ *   options only when it begins to watch a resource.
  * @returns {LiveState<Value>}
  */
 export function useLive(herald, about, options = {}) {
@@ -294,7 +294,9 @@ export function useLive(herald, about, options = {}) {
         }, {
           workspace,
           since,
-          renew: newest.current.renew && (() => newest.current.renew?.()),
+          renew: newest.current.renew && ((request) => newest.current.renew?.(request)),
+          refetch: newest.current.refetch,
+          background: newest.current.background,
           denied(error) {
             set({denied: true, error});
             newest.current.denied?.(error);

@@ -1,3 +1,4 @@
+import {now} from '../client/src/clock.js';
 import {selects} from './filter.js';
 
 const SETTLE = 100; // ms; a burst of frames costs one request
@@ -20,7 +21,7 @@ export class Tally {
   #stale = true;
   #run = {}; // replaced when a response is no longer wanted
   #timer = /** @type {any} */ (0); // also set during the request
-  #due = 0; // Date.now() from which the next request is within the pace
+  #due = 0; // now() from which the next request is within the pace
   #pause = 0; // ms, after a failure
 
   /**
@@ -96,9 +97,9 @@ export class Tally {
 
   #plan() {
     if (this.#timer || !this.#stale || !this.#wanted || this.#herald.state !== 'open' || globalThis.document?.hidden) return;
-    const now = Date.now();
-    this.#due = Math.min(Math.max(this.#due, now - BURST * PACE), now) + PACE;
-    this.#timer = setTimeout(() => this.#fetch(), Math.max(SETTLE, this.#pause, this.#due - now));
+    const time = now();
+    this.#due = Math.min(Math.max(this.#due, time - BURST * PACE), time) + PACE;
+    this.#timer = setTimeout(() => this.#fetch(), Math.max(SETTLE, this.#pause, this.#due - time));
   }
 
   async #fetch() {

@@ -5,6 +5,7 @@ const start = 1_764_000_000_000; // Unix ms
 const turn = globalThis.setTimeout; // the engine's: calls back when all promises have settled
 let now = start;
 Date.now = () => now;
+globalThis.performance = {now: () => now - start};
 let timers = [];
 globalThis.setTimeout = (run, ms = 0) => {
   const timer = {run, at: now + ms};

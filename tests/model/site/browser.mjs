@@ -43,7 +43,7 @@ class Page {
   /** @param {{url: string, token: string, workspace: string, hidden: boolean, hooks: string}} options */
   async open({url, token, workspace, hidden, hooks}) {
     const context = createContext(this.#globals(url, hidden));
-    runInContext('{ const {now} = Date; Date.now = () => now() + clockAhead(); }', context);
+    runInContext('{ const {now} = Date; Date.now = () => now() + clockAhead(); globalThis.performance = {now: Date.now}; }', context);
 
     const client = new SourceTextModule(await (await fetchOnce(`${url}/herald.js`)).text(), {context});
     const react = this.#react(context);

@@ -1,3 +1,5 @@
+import {now} from './clock.js';
+
 const SOON = 1_000; // ms between acks
 const LATER = 10_000; // ms, in a hidden tab without the connection: the tab with it acks nearly the same
 const KEPT = 1_000; // entries; older ones are merged
@@ -24,9 +26,9 @@ export class Acks {
   #send;
   #entries = /** @type {Entry[]} */ ([]); // the oldest first
   #timer = /** @type {any} */ (0);
-  #due = Infinity; // Date.now() of the timer
-  #sentAt = 0; // Date.now() of the last ack
-  #openedAt = 0; // Date.now() of the last connection
+  #due = Infinity; // now() of the timer
+  #sentAt = 0; // now() of the last ack
+  #openedAt = 0; // now() of the last connection
 
   /**
    * @param {import('./tab.js').Tab} tab
@@ -55,7 +57,7 @@ export class Acks {
 
   /** There is a new connection. The last one may have died with acks on their way. */
   repeat() {
-    this.#openedAt = Date.now();
+    this.#openedAt = now();
     for (const entry of this.#entries) entry.sent = 0;
 
     // A repeat that went at once would make the notifications of the replay wait for a second.
@@ -80,19 +82,19 @@ export class Acks {
    */
   plan(minWait = 0) {
     const tab = this.#tab;
-    const now = Date.now();
+    const time = now();
     const [oldest] = this.#entries;
     if (!oldest) return;
 
     // A page that has just connected may still be loading its listener, whose filter decides what it shows.
     const waitingSince = Math.max(this.#sentAt, oldest.shown === undefined ? this.#openedAt : 0);
-    const visibleWait = Math.max(minWait, SOON - Math.max(0, now - waitingSince)); // the clock may have been set back
+    const visibleWait = Math.max(minWait, SOON - (time - waitingSince));
     const hiddenWait = tab.leads ? SOON : LATER;
     const wait = tab.visible() === false ? hiddenWait : visibleWait;
-    if (now + wait >= this.#due) return;
+    if (time + wait >= this.#due) return;
 
     this.#stop();
-    this.#due = now + wait;
+    this.#due = time + wait;
     this.#timer = tab.env.setTimeout(() => this.flush(), wait);
   }
 
@@ -163,7 +165,7 @@ export class Acks {
           break;
         }
         ranges.push({after, upTo});
-        this.#sentAt = Date.now();
+        this.#sentAt = now();
       }
       if (due) {
         ranges[ranges.length - 1].upTo = upTo;

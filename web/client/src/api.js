@@ -1,3 +1,4 @@
+import {now} from './clock.js';
 import {failure} from './failure.js';
 import {checked, expiry, trimmed} from './token.js';
 
@@ -15,7 +16,7 @@ export class Api {
   #options;
   #changing;
   #call = /** @type {string|Promise<string>} */ (''); // its last call
-  #sharedUntil = 0; // Date.now(); 0 once that call has ended
+  #sharedUntil = 0; // now(); 0 once that call has ended
 
   /**
    * @param {import('./gateway.js').Gateway} gateway
@@ -36,9 +37,9 @@ export class Api {
     const valid = expiry(this.jwt) > Date.now() + MIN_TOKEN_LIFE;
     if (valid && !fresh) return this.jwt;
 
-    if (fresh || Date.now() >= this.#sharedUntil) {
+    if (fresh || now() >= this.#sharedUntil) {
       this.#call = token();
-      if (fresh) this.#sharedUntil = Date.now() + SHARE_TIME;
+      if (fresh) this.#sharedUntil = now() + SHARE_TIME;
     }
 
     const {logins} = this;

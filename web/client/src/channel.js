@@ -1,3 +1,5 @@
+import {now} from './clock.js';
+
 /** ms that a tab may take to respond. */
 export const RESPONSE_TIME = 2_000;
 
@@ -24,7 +26,7 @@ export class Channel {
   id = Math.random().toString(36).slice(2);
   echoSent = 0; // the number of this tab's last echo
   echoReturned = 0; // of the last one that has come back
-  visibleAt = -Infinity; // Date.now() when a visible tab was last heard
+  visibleAt = -Infinity; // now() when a visible tab was last heard
   heardAny = false;
   closed = false;
 
@@ -45,7 +47,7 @@ export class Channel {
 
     this.#channel.onmessage = ({data: m}) => {
       this.heardAny = true;
-      if (m['visible']) this.visibleAt = Date.now();
+      if (m['visible']) this.visibleAt = now();
       if (m.echo && (leads() || m['leads'])) this.post({echoed: m.echo, to: m.from});
       if (m.to === this.id) this.echoReturned = Math.max(this.echoReturned, m.echoed);
 

@@ -191,6 +191,9 @@ export class Client extends Emitter {
    * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. A tab
    * that has been hidden for ten seconds stops watching, and catches up when it is shown.
    *
+   * Once you have called this method, the client reports a notification as shown only if a `notification` listener shows
+   * it. So a page that only watches resources doesn't cancel the user's emails.
+   *
    * All of a browser's tabs together can watch 50 resources. The client loads the file `live.js` when a tab first calls
    * this method.
    *
@@ -198,12 +201,13 @@ export class Client extends Emitter {
    * @param {string|number} about Your name for the resource, such as `ticket:17`.
    * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, seq, missed}`.
    * @param {import('./types.js').LiveOptions} [options] The resource's `workspace`, the `since` that your page already
-   *   has, and the functions `renew`, `denied` and `viewers`.
+   *   has, the functions `renew`, `denied` and `viewers`, and the flags `refetch` and `background`.
    * @returns {() => void}
    */
   live(about, handler, options) {
     const tab = this.#tab;
     const call = /** @type {import('./tab.js').LiveCall} */ ([about, handler, {...options}]);
+    this.on('notification', () => {}, () => false)(); // from now on, only a listener makes a notification count as shown
     tab.liveCalls.add(call);
     tab.loadLive();
 

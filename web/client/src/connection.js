@@ -1,3 +1,4 @@
+import {now} from './clock.js';
 import {Outbox} from './outbox.js';
 import {refused} from './transports.js';
 
@@ -61,8 +62,8 @@ export class Connection {
   // Outlives attempts.
   #phase = /** @type {'idle'|'connecting'|'open'|'waiting'} */ ('idle');
   #attempt = 0; // since a connection last proved stable
-  #notBefore = 0; // Date.now() before which the gateway asked not to come back
-  #arrived = 0; // Date.now() of start
+  #notBefore = 0; // now() before which the gateway asked not to come back
+  #arrived = 0; // now() of start
   #refused = new Set(); // tokens
   #token = /** @type {string|undefined} */ (undefined);
   #ticket = /** @type {string|undefined} */ (undefined);
@@ -96,7 +97,7 @@ export class Connection {
   start() {
     if (this.#phase !== 'idle') return;
     this.#attempt = 0;
-    this.#arrived = Date.now();
+    this.#arrived = now();
     this.#dial();
   }
 
@@ -127,7 +128,7 @@ export class Connection {
    */
   wake(network) {
     if (network && this.#rung) this.#climb();
-    if (this.#phase === 'waiting' && Date.now() >= this.#notBefore) this.#dial();
+    if (this.#phase === 'waiting' && now() >= this.#notBefore) this.#dial();
     if (this.#phase !== 'open') return;
     this.#askedAt = 0;
     this.#ping();
@@ -274,7 +275,7 @@ export class Connection {
     if (family === 41 || code === 429 || code === 503) {
       return this.#retry(said, code, retryAfterMs ?? retryAfter ?? BACKOFF_MIN + this.#backoff(), true);
     }
-    const cut = this.openedAt && Date.now() - this.openedAt < STABLE ? 1 : 0;
+    const cut = this.openedAt && now() - this.openedAt < STABLE ? 1 : 0;
     this.#blocked = this.openedAt && !cut ? 0 : this.#blocked + blocked + cut;
     if (this.#blocked >= 2) {
       this.#blocked = this.#climbAt = 0;
@@ -297,7 +298,7 @@ export class Connection {
     if (this.#o.renews) {
       if (code === 4001) return this.#retry(said, code, this.#attempt > 1 ? undefined : 0);
       if (this.#refused.add(this.#token).size < 3) return this.#retry(said, code);
-    } else if (cookie && code === 401 && Date.now() - this.#arrived < ARRIVING) {
+    } else if (cookie && code === 401 && now() - this.#arrived < ARRIVING) {
       return this.#retry(said, code, GRACE / 10);
     }
     this.#close(said, code, cookie && code !== 400 && code !== 403);
@@ -317,7 +318,7 @@ export class Connection {
     this.#halt();
     const {signal} = this.run;
     this.#phase = 'waiting';
-    this.#notBefore = demanded ? Date.now() + wait : 0;
+    this.#notBefore = demanded ? now() + wait : 0;
     this.#o.changed({state: 'waiting', reason, code: code || undefined, retryInMs: wait});
     if (!signal.aborted) this.#after(Math.min(wait, MAX_TIMER), () => this.#dial());
   }
@@ -366,7 +367,7 @@ export class Connection {
   /** @param {any} [frame] */
   heard(frame) {
     this.#askedAt = 0;
-    this.#heardAt = Date.now();
+    this.#heardAt = now();
     if (!frame || frame.type === 'pong' || frame.type === 'error') return;
     if (frame.type === 'bye') this.#bye = frame;
     else if (frame.type === 'hello') this.#opened(frame);
@@ -379,14 +380,14 @@ export class Connection {
 
   /** @param {import('./types.js').Hello} hello */
   #opened(hello) {
-    const now = Date.now();
+    const time = now();
     this.#phase = 'open';
-    this.openedAt = this.#pingedAt = now;
+    this.openedAt = this.#pingedAt = time;
     this.#interval = (hello.ping || 25) * 1000;
     this.#refused.clear();
     this.lost = undefined;
     if (hello.ticket) this.#keep(hello.ticket);
-    if (this.#rung && !this.#climbAt) this.#o.via(`${this.#rung} ${this.#climbAt = now + HOUR}`);
+    if (this.#rung && !this.#climbAt) this.#o.via(`${this.#rung} ${this.#climbAt = Date.now() + HOUR}`);
     this.#tick();
     this.#o.heard(hello);
   }
@@ -397,28 +398,28 @@ export class Connection {
    * silence without a ping proves nothing.
    */
   #tick() {
-    const now = Date.now();
+    const time = now();
     const visible = this.#o.visible();
     const every = visible ? Math.min(PING, this.#interval) : this.#interval;
     const patience = visible ? GRACE : every + GRACE;
-    if (this.#askedAt && now - this.#askedAt >= patience) return this.#retry('The gateway does not answer.');
+    if (this.#askedAt && time - this.#askedAt >= patience) return this.#retry('The gateway does not answer.');
     // Without a way to send, the gateway's own heartbeat has to arrive.
-    if (!this.socket && now - this.#heardAt >= 2 * this.#interval) return this.#retry('The connection is silent.');
-    if (this.#climbAt && now >= this.#climbAt) {
+    if (!this.socket && time - this.#heardAt >= 2 * this.#interval) return this.#retry('The connection is silent.');
+    if (this.#climbAt && Date.now() >= this.#climbAt) {
       this.#climb();
       return this.#dial();
     }
-    if (now - this.#pingedAt >= every) {
+    if (time - this.#pingedAt >= every) {
       if (!this.#askedAt) this.#attempt = 1;
       this.#ping();
     }
     const due = Math.min(this.#pingedAt + every, this.#askedAt ? this.#askedAt + patience : Infinity);
-    this.#after(Math.max(due - now, 0), () => this.#tick());
+    this.#after(Math.max(due - time, 0), () => this.#tick());
   }
 
   async #ping() {
     const {signal} = this.run;
-    this.#pingedAt = Date.now();
+    this.#pingedAt = now();
     this.#askedAt ||= this.#pingedAt;
     if (this.socket) return this.#write({type: 'ping'});
     if (await this.#o.gateway.reach(GRACE) && !signal.aborted) this.#askedAt = 0;

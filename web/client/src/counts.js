@@ -1,3 +1,5 @@
+import {now} from './clock.js';
+
 const RECENT = 256; // notifications kept, for counts that were taken before they were published
 const PAUSE = 1_000; // ms at least between requests
 const PAUSE_MAX = 300_000; // ms, after failures
@@ -28,11 +30,11 @@ export class Counts {
   #planned = 0; // #room and #due cover the ids up to this one
   #room = Infinity; // notifications until the oldest is trimmed
   #soonest = Infinity; // when the first of those after #planned ends, by the gateway's clock
-  #due = Infinity; // Date.now() when the next one ends
+  #due = Infinity; // now() when the next one ends
   #pause = PAUSE;
-  #notBefore = 0; // Date.now()
+  #notBefore = 0; // now()
   #timer = /** @type {any} */ (0);
-  #timerAt = Infinity; // Date.now(); 0 during a request
+  #timerAt = Infinity; // now(); 0 during a request
   #run = {}; // replaced when a request is no longer wanted
 
   /**
@@ -49,7 +51,7 @@ export class Counts {
     this.stop();
     this.#recent = [];
     this.#pause = PAUSE;
-    this.#notBefore = Math.min(this.#notBefore, Date.now() + PAUSE);
+    this.#notBefore = Math.min(this.#notBefore, now() + PAUSE);
     this.#retention = hello.retention ?? Infinity;
     this.take(hello);
   }
@@ -65,7 +67,7 @@ export class Counts {
   take({last, unread, unseen = unread, room, expiresIn = Infinity}) {
     const newer = this.#recent.filter(({id}) => id > (last ?? Infinity));
     if (room !== undefined) {
-      [this.#planned, this.#room, this.#due, this.#soonest] = [last ?? 0, room, Date.now() + expiresIn, Infinity];
+      [this.#planned, this.#room, this.#due, this.#soonest] = [last ?? 0, room, now() + expiresIn, Infinity];
       for (const n of newer) this.#expect(n);
       this.#plan();
     }
@@ -117,7 +119,7 @@ export class Counts {
   #expect({ts, expiresAt = Infinity}) {
     this.#room--;
     this.#soonest = Math.min(this.#soonest, expiresAt, ts + this.#retention);
-    this.#due = Math.min(this.#due, Date.now() + this.#soonest - ts);
+    this.#due = Math.min(this.#due, now() + this.#soonest - ts);
   }
 
   get #next() { return Math.max(this.#room < 0 ? 0 : this.#due, this.#notBefore); }
@@ -127,12 +129,12 @@ export class Counts {
     if (!(this.#next < this.#timerAt)) return;
     env.clearTimeout(this.#timer);
     this.#timerAt = this.#next;
-    this.#timer = env.setTimeout(() => this.#refresh(), Math.min(Math.max(0, this.#timerAt - Date.now()), MAX_TIMER));
+    this.#timer = env.setTimeout(() => this.#refresh(), Math.min(Math.max(0, this.#timerAt - now()), MAX_TIMER));
   }
 
   async #refresh() {
     const [run, told] = [this.#run, this.#told];
-    const due = this.#next <= Date.now();
+    const due = this.#next <= now();
     this.#timerAt = 0;
     const request = due ? this.#owner.fetch() : undefined;
     const page = request && await request.catch(() => undefined);
@@ -140,12 +142,12 @@ export class Counts {
     this.#timerAt = Infinity;
     if (due) {
       this.#pause = request && page?.room === undefined ? Math.min(2 * this.#pause, PAUSE_MAX) : PAUSE;
-      this.#notBefore = Date.now() + this.#pause;
+      this.#notBefore = now() + this.#pause;
     }
     if (page?.room !== undefined) {
       const {last, unread, unseen, room, oldest, expiresIn} = page;
       const overtaken = told !== this.#told; // by a frame, whose counts may be newer or older
-      const expired = this.#due <= Date.now() + LATE;
+      const expired = this.#due <= now() + LATE;
       this.#owner.fetched({type: 'counts', expired, last, room, oldest, expiresIn, ...(!overtaken && {unread, unseen})});
       if (overtaken) this.doubt();
     }

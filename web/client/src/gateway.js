@@ -1,3 +1,4 @@
+import {parse} from './json.js';
 import {onAbort} from './listen.js';
 
 /**
@@ -96,7 +97,7 @@ export class Gateway {
     return this.#within(ms, signal, async (within) => {
       const keepalive = !signal && Boolean(body || method); // a change outlives the page
       const res = await this.fetch(url, token, {signal: within, method, cache, keepalive, ...(body && {method: 'POST', body: JSON.stringify(body)})});
-      return refusal(res, await res.json().catch(() => null));
+      return refusal(res, await res.text().then(parse).catch(() => null));
     });
   }
 

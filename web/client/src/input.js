@@ -18,7 +18,7 @@ const AMBIGUOUS = ['click', 'beforeinput'];
 const usedAt = /** @type {WeakMap<Document, number>} */ (new WeakMap());
 
 /** @param {Document} document */
-export const isInUse = (document) => document.hasFocus?.() && Date.now() - (usedAt.get(document) ?? 0) < IDLE;
+export const isInUse = (document) => document.hasFocus?.() && Math.abs(Date.now() - (usedAt.get(document) ?? 0)) < IDLE;
 
 /**
  * Tells the tab's next page whether a person's link or form leads to it, and returns what was told before.

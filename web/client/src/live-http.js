@@ -1,5 +1,6 @@
+import {now} from './clock.js';
 import {onAbort} from './listen.js';
-import {backoff} from './live-watcher.js';
+import {backoff} from './live-machine.js';
 
 const MIN_INTERVAL = 300; // ms between two replacements, in which changes are collected
 const HELLO_TIME = 10_000; // ms
@@ -17,7 +18,9 @@ export class HttpWatches {
   #entries;
   #changed;
   #signal;
-  #notBefore = 0; // Date.now()
+  #notBefore = 0; // now()
+  #openedAt = 0; // now() of the running request
+  #replaceAt = Infinity; // now() at which it is replaced even if it is not outdated
   #failures = 0; // in a row
   #held = /** @type {object[]|undefined} */ (undefined); // during a replacement: the old request's live frames
 
@@ -33,11 +36,14 @@ export class HttpWatches {
     this.#signal = tab.connection.run.signal;
   }
 
-  /** The Date.now() at which `advance` has something to do. */
-  get dueAt() { return this.outdated && !this.#held ? this.#notBefore : Infinity; }
+  /** The now() at which `advance` has something to do. */
+  get dueAt() { return this.#held ? Infinity : Math.max(this.#notBefore, this.outdated ? 0 : this.#replaceAt); }
+
+  /** The gateway ends a viewer's event stream after 2.5 ping intervals, because a proxy hides whether the browser is alive. */
+  showLife() { this.#replaceAt = this.#openedAt + 2_000 * (this.#tab.stream.hello?.ping || 25); }
 
   advance() {
-    if (Date.now() >= this.dueAt) this.#replace();
+    if (now() >= this.dueAt) this.#replace();
   }
 
   /**
@@ -53,6 +59,7 @@ export class HttpWatches {
     const link = new AbortController();
     const held = /** @type {object[]} */ ([]);
     const stop = () => link.abort();
+    const began = now();
     let pending = true;
 
     /** @param {number} wait ms until the next replacement */
@@ -61,7 +68,7 @@ export class HttpWatches {
       env.clearTimeout(timer);
       this.#signal.removeEventListener('abort', fail);
       this.#held = undefined;
-      this.#notBefore = Date.now() + wait;
+      this.#notBefore = now() + wait;
       this.#changed();
     };
 
@@ -80,6 +87,8 @@ export class HttpWatches {
       connection.link.abort();
       connection.link = link;
       this.#failures = 0;
+      this.#openedAt = began;
+      this.#replaceAt = Infinity;
       finish(MIN_INTERVAL);
 
       if (hello.userId === login.user) this.#continueFrom(hello);

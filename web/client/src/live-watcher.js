@@ -1,19 +1,11 @@
+import {now} from './clock.js';
+import {dueAt, initial, isAnswered, isWanted, next} from './live-machine.js';
 import {report} from './target.js';
 
 const MAX_NAME = 128; // bytes in `about` and in `workspace`
 const RENEW_TIME = 15_000; // ms that the `renew` function may take
-const RETRY_MIN = 1_000; // ms
-const RETRY_MAX = 30_000; // ms
-const SAME_END = 250; // ms by which two estimates of one grant's end may differ
-const JITTER = 2_000; // ms, at most, that are added to a denial's `retryIn`
 const VIEWERS_INTERVAL = 1_000; // ms
-
-/**
- * Returns a random part of a time that doubles with each attempt, in ms.
- *
- * @param {number} attempts how many have failed before
- */
-export const backoff = (attempts) => Math.min(RETRY_MIN * 2 ** attempts, RETRY_MAX) * (0.5 + Math.random() / 2);
+const NO_VIEWERS = '{"count":0,"users":[]}';
 
 /**
  * Whether the gateway accepts a name. It would reject a whole event stream for one invalid name.
@@ -28,35 +20,26 @@ function isValidName(name) {
   }
 }
 
-/** One call of `live()`. It decides what the page's functions are told, and keeps the grant alive. */
+/** Whether an HTTP status says that the request may work later. @param {number} status */
+const isPassing = (status) => status === 408 || status === 429 || status >= 500;
+
+/** One call of `live()`. It connects the state machine in live-machine.js with the tab and the page's functions. */
 export class Watcher {
   #tab;
   #call;
   #changed;
   #about;
   #workspace;
+  #state;
   #user = /** @type {string|undefined} */ (undefined); // for whom it first watched
+  #wishId = Math.random(); // a new one asks the gateway again
 
-  #wishId = Math.random(); // a new one asks the gateway again; 0 after a denial
-  #answered = false; // it has got the resource's state, and every frame since
-  #seq; // of the last update that the page has
-  #failed = false; // the page has been told of an error
+  #abortRenewal = () => {}; // does nothing unless `renew` is running
+  #unsettled = 0; // calls of `renew` that have not returned
 
-  /**
-   * After a denial: `renewing` while the page has not been told. Once it has, `lastTry` after a withdrawal, and
-   * `retrying` if the grant has ended while `renew` kept failing.
-   */
-  #recovery = /** @type {'renewing'|'lastTry'|'retrying'|undefined} */ (undefined);
-  #grantEnd = 0; // Date.now()
-  #renewAt = Infinity; // Date.now()
-  #mayRenew = false; // the one try after a denial waits for a connection
-  #renewals = 0; // calls of `renew` that have not extended the grant
-  #renewFailed = false; // its last call threw, timed out or returned a server error
-  #plans = 0; // grows with each change of #renewAt, so that a late `renew` changes nothing
-
-  #viewers = /** @type {import('./types.js').Viewers|undefined} */ (undefined); // that the page has yet to get
-  #lastViewers = ''; // that it has got, as JSON
-  #viewersAt = 0; // Date.now() from which it may get more
+  #viewers = ''; // that the page should have, as JSON; '' if it has dropped them, or never had any
+  #toldViewers = '';
+  #viewersAt = 0; // from which it may get more
 
   /**
    * @param {import('./tab.js').Tab} tab
@@ -64,25 +47,31 @@ export class Watcher {
    * @param {() => void} changed is called when `wish` or `dueAt` may have changed
    */
   constructor(tab, call, changed) {
-    const [about, , {workspace, since}] = call;
+    const [about, , options] = call;
     this.#tab = tab;
     this.#call = call;
     this.#changed = changed;
     this.#about = String(about ?? '');
-    this.#workspace = workspace ? String(workspace) : undefined;
-    this.#seq = Number(since);
+    this.#workspace = options.workspace ? String(options.workspace) : undefined;
+    this.#state = initial(options);
 
     if (this.#about && isValidName(this.#about) && isValidName(this.#workspace ?? '')) return;
 
     this.#fail(`about must not be empty, and about and workspace must be at most ${MAX_NAME} bytes without control characters`);
-    this.#stop();
+    tab.liveCalls.delete(call);
   }
 
   /** @returns {import('./live-watches.js').Wish|undefined} */
-  get wish() { return this.#wishId && this.#running ? {id: this.#wishId, about: this.#about, workspace: this.#workspace} : undefined; }
+  get wish() {
+    if (!isWanted(this.#state) || !this.#running) return undefined;
 
-  /** The Date.now() at which `advance` has something to do. */
-  get dueAt() { return Math.min(this.#mayRenew ? this.#renewAt : Infinity, this.#viewers ? this.#viewersAt : Infinity); }
+    return {id: this.#wishId, about: this.#about, workspace: this.#workspace, slow: this.inBackground};
+  }
+
+  /** When `advance` has something to do. */
+  get dueAt() { return Math.min(dueAt(this.#state), this.#viewers === this.#toldViewers ? Infinity : this.#viewersAt); }
+
+  get inBackground() { return Boolean(this.#options['background']); }
 
   get #running() { return this.#tab.liveCalls.has(this.#call); }
 
@@ -91,27 +80,20 @@ export class Watcher {
   /**
    * Does what is due.
    *
-   * @param {boolean} awake the client is not closed, and the page has not been hidden for long
-   * @param {boolean} watching it is also connected
+   * @param {import('./live-machine.js').Link} network
    */
-  advance(awake, watching) {
-    const {userId} = this.#tab.login;
+  advance(network) {
+    const {login: {userId}, status, liveCalls} = this.#tab;
     this.#user ??= userId;
-    if (userId && userId !== this.#user) this.#stop();
-    if (!this.#running) return;
 
-    // An outage may have made `renew` fail, or may outlast the new grant. So the next denial gets another try.
-    if (!watching && userId && this.#recovery === 'renewing') {
-      this.#recovery = undefined;
-      this.#wishId = Math.random();
-      this.#planRenewal(Infinity);
-    }
+    // An ended watch stays for as long as a `renew` may still draw something.
+    const finished = this.#state.phase === 'ended' && !this.#unsettled;
+    if (finished || (userId && userId !== this.#user)) liveCalls.delete(this.#call);
+    if (!this.#running) return this.end();
 
-    if (!watching) this.#interrupt();
-    if (!awake && this.#wishId) this.#planRenewal(Infinity); // the next answer says when the grant ends
-
-    this.#mayRenew = this.#recovery ? watching : awake;
-    if (this.#mayRenew && Date.now() >= this.#renewAt) this.#renew();
+    if (network !== this.#state.network) this.#apply({type: 'network', network});
+    if (status.code === 401 || (status.state === 'closed' && !userId)) this.#apply({type: 'unauthorized'});
+    this.#apply({type: 'tick'});
     this.#tellViewers();
   }
 
@@ -119,152 +101,110 @@ export class Watcher {
   forget() {
     if (!this.#user) return; // it began after the page had been cleared
 
-    this.#interrupt();
-    this.#seq = NaN;
-    this.#lastViewers = '';
+    this.#viewers = this.#toldViewers = '';
+    this.#apply({type: 'cleared'});
   }
+
+  /** The page or the login has stopped this watcher. */
+  end() { this.#abortRenewal(); }
 
   /** @param {import('./live-watches.js').Report} report */
   take({about, workspace, frame, answers, repeated, viewers, error}) {
-    if (about !== this.#about || workspace !== this.#workspace || !this.#tab.login.userId || !this.#running) return;
+    if (about !== this.#about || workspace !== this.#workspace || !this.#tab.login.userId || !this.wish) return;
 
     // Frames that were under way when this watcher began may be older than its `since`.
-    if (!this.#answered && !answers?.includes(this.#wishId)) return;
+    if (!isAnswered(this.#state) && !answers?.includes(this.#wishId)) return;
 
     if (error) this.#fail(error);
-    else if (frame?.denied) this.#deny(frame.retryIn);
-    else if (frame) this.#accept(frame, repeated);
+    else if (frame?.denied) this.#apply({type: 'denial', retryIn: frame.retryIn});
+    else if (frame) this.#apply({type: 'frame', frame, repeated});
 
-    if (viewers) {
-      this.#viewers = viewers;
-      this.#tellViewers();
-      this.#changed();
-    }
-  }
+    if (!viewers && !(frame?.viewers === false && this.#viewers)) return;
 
-  /**
-   * @param {{seq: number, prev?: number, message?: unknown, expiresIn?: number}} frame
-   * @param {boolean} [repeated]
-   */
-  #accept(frame, repeated) {
-    const {seq, prev, expiresIn} = frame;
-
-    // 0 proves nothing, because an update may have come and expired. Only an unbroken watch rules that out.
-    const known = seq === this.#seq && (seq > 0 || (repeated && this.#answered));
-    const missed = !seq || !prev || prev !== this.#seq;
-    const recovered = this.#failed || (this.#recovery ?? 'renewing') !== 'renewing'; // after `denied`, the page may have dropped its data
-
-    this.#answered = true;
-    this.#failed = false;
-    this.#recovery = undefined;
-    if (expiresIn !== undefined) this.#noteGrant(expiresIn);
-    if (known && !recovered) return;
-
-    // Each handler gets its own copy, which it may change.
-    this.#seq = seq;
-    this.#tell(this.#call[1], JSON.parse(JSON.stringify({message: frame.message, seq, missed})));
-  }
-
-  /** @param {number} expiresIn ms */
-  #noteGrant(expiresIn) {
-    const end = Date.now() + expiresIn;
-    if (!this.#options['renew'] || end <= this.#grantEnd + SAME_END) return;
-
-    // With the jitter, one tab usually renews first, and the answer that it gets postpones the others.
-    this.#grantEnd = end;
-    this.#renewals = 0;
-    this.#planRenewal(expiresIn * (0.6 + Math.random() * 0.15));
+    this.#viewers = viewers ? JSON.stringify(viewers) : NO_VIEWERS;
+    this.#tellViewers();
     this.#changed();
   }
 
-  /** @param {number} [retryIn] ms */
-  #deny(retryIn) {
-    const recovery = this.#recovery;
-    this.#wishId = 0;
-    this.#interrupt();
-    this.#lastViewers = '';
-    this.#changed();
+  /** @param {import('./live-machine.js').Event} event */
+  #apply(event) {
+    const before = this.#state;
+    const [state, ...effects] = next(before, event, now(), Math.random());
+    this.#state = state;
 
-    if (recovery === 'lastTry') {
-      this.#stop();
-      return;
-    }
+    for (const effect of effects) this.#perform(effect);
+    if (state.phase !== before.phase || dueAt(state) !== dueAt(before)) this.#changed();
+  }
 
-    if (!retryIn && this.#options['renew'] && !recovery) {
-      this.#recovery = 'renewing';
-      this.#planRenewal(0);
-      return;
-    }
+  /** @param {import('./live-machine.js').Effect} effect */
+  #perform(effect) {
+    switch (effect.type) {
+      case 'ask':
+        this.#wishId = Math.random();
+        return this.#changed();
 
-    if (recovery !== 'retrying') this.#tell(this.#options.denied);
+      case 'renew':
+        return this.#renew();
 
-    if (retryIn) {
-      this.#recovery = 'lastTry';
-      this.#planRenewal(retryIn + Math.random() * JITTER);
-    } else if (this.#renewFailed && this.#renewals) {
-      this.#recovery = 'retrying';
-      this.#planRenewal(backoff(this.#renewals++));
-    } else {
-      this.#stop();
+      case 'abort':
+        return this.#abortRenewal();
+
+      case 'update': // each handler gets its own copy, which it may change
+        return this.#tell(this.#call[1], JSON.parse(JSON.stringify(effect.value)));
+
+      case 'denied':
+        this.#viewers = this.#toldViewers = '';
+        return this.#tell(this.#options.denied, effect.error);
     }
   }
 
-  /** Calls `renew`, and then asks the gateway, because only its answer shows whether that has worked. */
   async #renew() {
     const {env} = this.#tab;
-    const renew = this.#options['renew'];
-    this.#planRenewal(Infinity);
-    const plans = this.#plans;
+    const request = new AbortController();
+    const {signal} = request;
 
-    const failed = await new Promise((/** @type {(failed: boolean) => void} */ resolve) => {
-      const timer = env.setTimeout(() => resolve(true), RENEW_TIME);
-      Promise.resolve().then(() => renew?.())
-        .then((result) => resolve(Object(result).status >= 500), () => resolve(true))
-        .then(() => env.clearTimeout(timer));
-    });
-    if (plans !== this.#plans) return;
+    const abort = this.#abortRenewal = () => {
+      env.clearTimeout(timer);
+      request.abort();
+    };
+    const timer = env.setTimeout(() => {
+      abort();
+      this.#apply({type: 'renewed', failed: true});
+    }, RENEW_TIME);
 
-    this.#renewFailed = failed;
-    if (!this.#recovery) this.#planRenewal(RETRY_MIN / 2 + backoff(this.#renewals++));
-    this.#wishId = Math.random();
-    this.#changed();
-  }
+    let status;
+    let stoppedInTime = false;
+    this.#unsettled++;
 
-  /** @param {number} ms from now */
-  #planRenewal(ms) {
-    this.#renewAt = Date.now() + ms;
-    this.#plans++;
-  }
+    try {
+      status = Object(await this.#options['renew']?.({signal})).status;
+    } catch (err) {
+      status = Number(Object(err).status) || 500;
+      stoppedInTime = Object(err).name === 'AbortError';
+    }
 
-  /** Frames may be lost from now on, so the watcher needs a new answer. */
-  #interrupt() {
-    this.#wishId &&= Math.random();
-    this.#answered = false;
-    this.#grantEnd = 0;
-    this.#viewers = undefined;
+    if (signal.aborted && !stoppedInTime) this.#apply({type: 'late'});
+    this.#unsettled--;
+    if (signal.aborted) return this.#changed();
+
+    env.clearTimeout(timer);
+    this.#abortRenewal = () => {}; // the page may still be reading a response that it has returned
+    this.#apply({type: 'renewed', failed: isPassing(status)});
   }
 
   #tellViewers() {
-    const viewers = this.#viewers;
-    if (!viewers || Date.now() < this.#viewersAt) return;
+    if (this.#viewers === this.#toldViewers || now() < this.#viewersAt) return;
 
-    const text = JSON.stringify(viewers);
-    this.#viewers = undefined;
-    if (text === this.#lastViewers) return;
-
-    this.#lastViewers = text;
-    this.#viewersAt = Date.now() + VIEWERS_INTERVAL;
-    this.#tell(this.#options.viewers, JSON.parse(text));
+    this.#toldViewers = this.#viewers;
+    this.#viewersAt = now() + VIEWERS_INTERVAL;
+    this.#tell(this.#options.viewers, JSON.parse(this.#viewers));
   }
 
   /** @param {string} reason why the resource cannot be watched */
   #fail(reason) {
-    if (this.#failed) return;
-
     const error = new Error(`Cannot watch ${JSON.stringify(this.#about)}: ${reason}.`);
-    this.#failed = true;
     console.error(error);
-    this.#tell(this.#options.denied, error);
+    this.#apply({type: 'error', error});
   }
 
   /**
@@ -279,10 +219,5 @@ export class Watcher {
     } catch (err) {
       report(err);
     }
-  }
-
-  #stop() {
-    this.#tab.liveCalls.delete(this.#call);
-    this.#changed();
   }
 }

@@ -1,5 +1,6 @@
+import {now} from './clock.js';
 import {HttpWatches} from './live-http.js';
-import {backoff} from './live-watcher.js';
+import {backoff} from './live-machine.js';
 
 const MAX_WATCHES = 50; // the gateway's limit for a connection
 const ANSWER_TIME = 5_000; // ms after which a `watch` without an answer is repeated, with backoff
@@ -9,7 +10,7 @@ const PROMPT = 1_000; // ms; while a slower answer waited, an update may have co
  * A watcher's need for a resource. The gateway is asked once for each new `id`, so that the watcher begins with the
  * current state and a checked grant.
  *
- * @typedef {{id: number, about: string, workspace?: string}} Wish
+ * @typedef {{id: number, about: string, workspace?: string, slow?: boolean}} Wish
  */
 
 /**
@@ -31,9 +32,9 @@ const PROMPT = 1_000; // ms; while a slower answer waited, an update may have co
  * @property {string} [workspace]
  * @property {number[]} answered the IDs of the wishes that have got their answer
  * @property {number[]} [asked] the IDs for which an answer is under way
- * @property {number} askedAt Date.now() of the first attempt
+ * @property {number} askedAt now() of the first attempt
  * @property {number} attempts to get that answer
- * @property {number} retryAt Date.now()
+ * @property {number} retryAt now()
  * @property {number} [seq] of the last frame
  * @property {boolean} [denied] the gateway has ended the watch
  * @property {number} [digest] of the viewers, on polls
@@ -71,7 +72,7 @@ export class Watches {
   /** Whether the gateway has yet to learn of a change. */
   get busy() { return this.dueAt < Infinity; }
 
-  /** The Date.now() at which `set` should be called again. */
+  /** The now() at which `set` should be called again. */
   get dueAt() { return this.#http?.dueAt ?? Infinity; }
 
   /** @param {Wish[]} wishes of all tabs */
@@ -101,12 +102,13 @@ export class Watches {
     const {about, workspace} = watch;
     if (frame.type === 'viewers') {
       watch.digest = frame.digest;
+      if (frame.count && !frame.digest) this.#http?.showLife(); // a poll's frame has a digest
       this.#publish({about, workspace, viewers: {count: frame.count, users: frame.users ?? []}});
       return;
     }
 
     const answers = frame.denied || frame.expiresIn !== undefined ? watch.asked : undefined;
-    const repeated = answers && frame.seq === watch.seq && Date.now() < watch.askedAt + PROMPT;
+    const repeated = answers && frame.seq === watch.seq && now() < watch.askedAt + PROMPT;
     watch.seq = frame.seq;
     watch.denied = frame.denied;
 
@@ -153,12 +155,13 @@ export class Watches {
    */
   #ask(watch, ids) {
     watch.answered = watch.answered.filter((id) => ids.includes(id));
-    if (watch.answered.length === ids.length || (watch.asked && Date.now() < watch.retryAt)) return;
+    if (watch.answered.length === ids.length || (watch.asked && now() < watch.retryAt)) return;
 
-    if (!watch.asked) watch.askedAt = Date.now();
-    watch.asked = ids;
+    // The answer to the first attempt may still come, and says nothing about wishes that are newer.
+    if (!watch.asked) watch.askedAt = now();
+    watch.asked ??= ids;
     watch.denied = false;
-    watch.retryAt = Date.now() + ANSWER_TIME + backoff(watch.attempts++);
+    watch.retryAt = now() + ANSWER_TIME + backoff(watch.attempts++);
     this.#send('watch', watch);
   }
 

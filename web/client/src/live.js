@@ -1,7 +1,8 @@
 // The entry point of dist/live.js, which a tab loads when it or another tab first calls `live()`.
 //
 //   - live.js: decides which connection serves this tab, and carries the messages between tabs
-//   - live-watcher.js: one call of `live()`, with its position and the renewal of its grant
+//   - live-machine.js: state machine: what one call of `live()` tells the page, and when it renews its grant
+//   - live-watcher.js: runs that machine, and calls the page's functions
 //   - live-watches.js: the resources that one connection watches, for all tabs
 //   - live-http.js: changes those resources on an event stream or a series of polls
 //
@@ -12,11 +13,13 @@
 //     leader → all   {connected}      it has a new connection, and needs all wishes
 //     leader → all   {report}         a frame, or another result of watching
 
+import {now} from './clock.js';
 import {Watcher} from './live-watcher.js';
 import {Watches} from './live-watches.js';
 
 const TICK = 1_000; // ms
 const LEASE = 5_000; // ms for which a tab's wishes hold, because the tab may crash
+const SLOW_LEASE = 75_000; // ms, for a tab that watches while it is hidden, when its timers may run only once a minute
 const HIDDEN_TIME = 10_000; // ms after which a hidden tab stops watching
 const MAX_UNSERVED = 4; // ticks without a response, after which a tab takes the lead
 
@@ -32,7 +35,7 @@ export class Live {
   #watchers = /** @type {Map<import('./tab.js').LiveCall, Watcher>} */ (new Map());
   #queued = false; // #reconcile is about to run
   #timer = /** @type {any} */ (0);
-  #hiddenAt = Infinity; // Date.now()
+  #hiddenAt = Infinity; // now()
 
   #channel = /** @type {BroadcastChannel|undefined} */ (undefined);
   #channelName = '';
@@ -44,7 +47,7 @@ export class Live {
 
   // While it follows another tab.
   #posted = '[]'; // the last wishes, as JSON
-  #postedAt = 0; // Date.now()
+  #postedAt = 0; // now()
   #unserved = 0; // ticks since the leader last responded
 
   /** @param {import('./tab.js').Tab} tab */
@@ -73,17 +76,18 @@ export class Live {
 
   #reconcile() {
     const {env, status, phase, tabGroup: group, visible} = this.#tab;
-    const now = Date.now();
+    const time = now();
     const running = phase === 'running' && status.state !== 'closed';
 
-    this.#hiddenAt = visible() === false ? Math.min(this.#hiddenAt, now) : Infinity;
-    const awake = running && now < this.#hiddenAt + HIDDEN_TIME;
-    const watching = awake && status.state === 'open';
+    this.#hiddenAt = visible() === false ? Math.min(this.#hiddenAt, time) : Infinity;
+    const hiddenForLong = time >= this.#hiddenAt + HIDDEN_TIME;
+    const network = status.state === 'open' ? 'online' : 'offline';
 
     const watchers = this.#currentWatchers();
-    for (const watcher of watchers) watcher.advance(awake, watching);
+    const active = watchers.filter((watcher) => running && (!hiddenForLong || watcher.inBackground));
+    for (const watcher of watchers) watcher.advance(active.includes(watcher) ? network : 'asleep');
 
-    const wishes = watching ? watchers.flatMap((watcher) => watcher.wish ?? []) : [];
+    const wishes = active.flatMap((watcher) => watcher.wish ?? []);
     const follows = group && !group.hasConnection;
 
     this.#post(follows ? wishes : []);
@@ -91,19 +95,21 @@ export class Live {
     this.#serve(wishes);
 
     env.clearTimeout(this.#timer);
-    const active = awake ? watchers : [];
     if (!active.length && !this.#leases.size && !this.#watches?.busy) return;
 
-    const next = Math.min(now + TICK, this.#watches?.dueAt ?? Infinity, ...active.map((watcher) => watcher.dueAt));
-    this.#timer = env.setTimeout(() => this.sync(), Math.max(next - now, 0));
+    const next = Math.min(time + TICK, this.#watches?.dueAt ?? Infinity, ...active.map((watcher) => watcher.dueAt));
+    this.#timer = env.setTimeout(() => this.sync(), Math.max(next - time, 0));
   }
 
   /** Returns a watcher for each `live()` call that has not been stopped. */
   #currentWatchers() {
     const {liveCalls} = this.#tab;
 
-    for (const call of this.#watchers.keys()) {
-      if (!liveCalls.has(call)) this.#watchers.delete(call);
+    for (const [call, watcher] of this.#watchers) {
+      if (liveCalls.has(call)) continue;
+
+      watcher.end();
+      this.#watchers.delete(call);
     }
 
     for (const call of liveCalls) {
@@ -138,7 +144,7 @@ export class Live {
   #post(wishes) {
     const {tabGroup: group} = this.#tab;
     const text = JSON.stringify(wishes);
-    const repeat = wishes.length > 0 && Date.now() >= this.#postedAt + TICK;
+    const repeat = wishes.length > 0 && now() >= this.#postedAt + TICK;
 
     if (!wishes.length) this.#unserved = 0;
     if (text === this.#posted && !repeat) return;
@@ -150,7 +156,7 @@ export class Live {
     group?.channel.post({'live': true});
     if (!repeat) return;
 
-    this.#postedAt = Date.now();
+    this.#postedAt = now();
     this.#unserved++;
     if (this.#unserved <= MAX_UNSERVED) return;
 
@@ -177,7 +183,7 @@ export class Live {
     }
 
     for (const [id, {until}] of this.#leases) {
-      if (!this.#serving || until < Date.now()) this.#leases.delete(id);
+      if (!this.#serving || until < now()) this.#leases.delete(id);
     }
 
     this.#watches?.set([...own, ...[...this.#leases.values()].flatMap(({wishes}) => wishes)]);
@@ -207,7 +213,9 @@ export class Live {
     }
 
     if (wishes && leads) {
-      if (wishes.length) this.#leases.set(from, {wishes, until: Date.now() + LEASE});
+      const lease = wishes.some((/** @type {Wish} */ {slow}) => slow) ? SLOW_LEASE : LEASE;
+
+      if (wishes.length) this.#leases.set(from, {wishes, until: now() + lease});
       else this.#leases.delete(from);
 
       this.#channel?.postMessage({served: from});

@@ -1,9 +1,11 @@
+import {now} from './clock.js';
+
 const RECENT = 30_000; // ms; a slow page load
 
 /** What the user has read or marked, until the gateway has confirmed it. */
 export class Marks {
   #upTo = 0; // the highest read(); 0: none
-  #changedAt = 0; // Date.now()
+  #changedAt = 0; // now()
   #byId = /** @type {Map<number, {read?: boolean, archived?: boolean}>} */ (new Map());
 
   /**
@@ -12,7 +14,7 @@ export class Marks {
    * @param {number} upTo
    */
   read(upTo) {
-    this.#changedAt = Date.now();
+    this.#changedAt = now();
     this.#upTo = Math.max(this.#upTo, upTo);
     for (const [id, as] of this.#byId) if (id <= upTo && as.read === false) as.read = true;
     return {type: 'read', upTo};
@@ -27,7 +29,7 @@ export class Marks {
   mark(id, {read, archived}) {
     const as = {...this.#byId.get(id), ...(read !== undefined && {read}), ...(archived !== undefined && {archived})};
     this.#byId.set(id, as);
-    this.#changedAt = Date.now();
+    this.#changedAt = now();
     return {type: 'state', id, ...as};
   }
 
@@ -46,7 +48,7 @@ export class Marks {
    *
    * @param {number} read the gateway's read position
    */
-  recent(read) { return Date.now() - this.#changedAt < RECENT ? this.pending(read) : []; }
+  recent(read) { return now() - this.#changedAt < RECENT ? this.pending(read) : []; }
 
   /**
    * Adds newer marks to the response to an older one, so that no list shows the old state in between.

@@ -1,3 +1,4 @@
+import {now} from './clock.js';
 import {MAX_TIMER} from './connection.js';
 import {pause} from './pause.js';
 import {expiry} from './token.js';
@@ -42,10 +43,10 @@ export class Renewal {
     if (this.#checks > 1) return;
 
     while (this.#checks) {
-      const began = Date.now();
+      const began = now();
       this.#checks = 1;
       await this.renew();
-      await pause(this.#tab.env, Math.min(250 + 100 * (Date.now() - began), 30_000));
+      await pause(this.#tab.env, Math.min(250 + 100 * (now() - began), 30_000));
       this.#checks--;
     }
   }

@@ -1,3 +1,4 @@
+import {now} from './clock.js';
 import {MESSAGE_TIME, RESPONSE_TIME} from './channel.js';
 import {pause} from './pause.js';
 
@@ -73,7 +74,7 @@ export class ToastElection {
     if (old || this.toasted.has(key)) return;
 
     this.#pending.set(key, n);
-    const leaveToVisibleTab = !this.#channel.visible && Date.now() - this.#channel.visibleAt <= VISIBLE;
+    const leaveToVisibleTab = !this.#channel.visible && now() - this.#channel.visibleAt <= VISIBLE;
     const leaveToAnyTab = this.#channel.heardAny && !this.#tab.toaster.shows(n); // another may show its workspace
     this.#compete(key, n, leaveToAnyTab ? 3 * DELAY : leaveToVisibleTab ? DELAY : 0);
   }
@@ -190,12 +191,12 @@ export class ToastElection {
    * or more.
    */
   async #hearOthers() {
-    const deadline = Date.now() + RESPONSE_TIME;
+    const deadline = now() + RESPONSE_TIME;
     const echo = this.#channel.echo();
     const returned = () => this.#channel.echoReturned >= echo;
 
     do await this.#sleep(MESSAGE_TIME);
-    while (!returned() && Date.now() < deadline);
+    while (!returned() && now() < deadline);
 
     if (!returned()) await this.#sleep(0); // after a sleep the time is over, but the messages are still queued
   }

@@ -1,4 +1,5 @@
 import {refusal} from './gateway.js';
+import {parse} from './json.js';
 import {listen, onAbort} from './listen.js';
 import {pause} from './pause.js';
 
@@ -45,7 +46,7 @@ import {pause} from './pause.js';
 function receive(text, heard, ended) {
   let frame;
   try {
-    frame = JSON.parse(text);
+    frame = parse(text);
   } catch {
     return ended({reason: 'The client received a frame that is not valid JSON.'});
   }

@@ -3,7 +3,7 @@ import {mock, test} from 'node:test';
 import assert from 'node:assert/strict';
 import {Herald} from '../src/herald.js';
 import {
-  advance, connected, controlPage, current, FakeWebSocket, happen, json, problem, settle, show, start, streaming, unreachable, URL_, world,
+  advance, connected, controlPage, current, FakeWebSocket, happen, json, problem, settle, show, start, START, streaming, unreachable, URL_, world,
 } from './page.mjs';
 
 controlPage();
@@ -98,6 +98,8 @@ test('a clock that is set back delays an ack by at most a second', async () => {
   await advance(0);
 
   const now = Date.now();
+  const steady = Date.now;
+  performance.now.mock.mockImplementation(() => steady() - START);
   mock.method(Date, 'now', () => now - 3_600_000);
   current().notify(102);
   await advance(1_000);

@@ -178,6 +178,7 @@ function lowerBound(list, value) {
 /** What the tabs of one browser share. */
 export class Browser {
   online = true;
+  clockError = 0; // ms by which Date.now() is ahead
   late = 0; // ms that one of twenty messages between tabs may take
   tabs = new Set();
   storage = new Map();
@@ -355,7 +356,7 @@ export class Tab {
       signal?.addEventListener('abort', fail);
       if (!online) return this.random() < 0.5 ? void this.clock.after(this.random.below(2000), this, fail) : undefined;
       const answer = (status, data, body) => this.clock.after(gateway.delay + 1 + this.random.below(50), this, () =>
-        resolve({status, ok: status === 200, json: async () => data, clone() { return this; }, headers: {get: () => null}, body}));
+        resolve({status, ok: status === 200, json: async () => data, text: async () => JSON.stringify(data), clone() { return this; }, headers: {get: () => null}, body}));
       if (path === 'health/live') return answer(200, {});
       if (gateway.statusFor(token)) return answer(gateway.statusFor(token), {detail: 'refused'});
       if (gateway.isOtherUser(url, token)) return answer(400, {error: 'other_user', detail: 'another user'});

@@ -12,24 +12,26 @@ const [realNow, realRandom] = [Date.now, Math.random];
 export function inBrowser(name, run) {
   test(name, async () => {
     const browser = new Browser(7);
-    Date.now = () => browser.clock.now;
+    Date.now = () => browser.clock.now + browser.clockError;
+    performance.now = () => browser.clock.now;
     Math.random = dice(1);
     try {
       await run(browser, browser.gateway, browser.clock);
     } finally {
       [Date.now, Math.random] = [realNow, realRandom];
+      delete performance.now;
     }
   });
 }
 
-export function open(browser, {visible = false, session, options = {}, without = [], origin} = {}) {
+export function open(browser, {visible = false, session, options = {}, without = [], origin, listens = true} = {}) {
   const tab = new Tab(browser, session, visible);
   tab.env.origin = origin;
   for (const name of without) delete tab.env[name];
   tab.client = new Client('/ws', options, {env: tab.env, transports: [webSocket, events, polls], Store, Group});
   tab.got = [];
   tab.states = [];
-  tab.client.on('notification', ({id}) => tab.got.push(id));
+  if (listens) tab.client.on('notification', ({id}) => tab.got.push(id));
   tab.client.on('state', (change) => tab.states.push(change));
   return tab;
 }

@@ -1,6 +1,7 @@
 // The live resources of the simulated gateway, as docs/protocol.md describes them.
 
 const LIMIT = 50;
+const STREAM_LIFE = 62_500; // ms after which a viewer's event stream ends
 const REFUSAL = 10_000; // ms after a denial in which grants are refused
 
 export class LiveResources {
@@ -32,14 +33,21 @@ export class LiveResources {
     return resource.seq;
   }
 
-  expire(about) { Object.assign(this.#get(about), {seq: 0, prev: 0, message: undefined}); }
+  /** Ends the update's ttl. With `lost`, no connection hears of it. */
+  expire(about, {lost} = {}) {
+    const resource = Object.assign(this.#get(about), {seq: 0, prev: 0, message: undefined});
+    if (!lost) for (const connection of this.#watchers(resource)) connection.say(this.#frame(resource));
+  }
 
+  /** Returns false if the grant is refused. */
   allow(about, {workspace, ttl = 3_600_000} = {}) {
     const resource = this.#get(about, workspace);
-    if (this.clock.now < resource.refusedUntil) return;
+    if (this.clock.now < resource.refusedUntil) return false;
 
     resource.until = Math.max(resource.until, this.clock.now + ttl);
     this.clock.at(resource.until, null, () => { if (resource.until <= this.clock.now) this.#end(resource); });
+
+    return true;
   }
 
   deny(about) { this.#end(Object.assign(this.#get(about), {until: 0, refusedUntil: this.clock.now + REFUSAL})); }
@@ -47,8 +55,13 @@ export class LiveResources {
   /** Without `users`, the grant no longer has `viewers`. */
   viewers(about, users) {
     const resource = this.#get(about);
-    resource.viewers = users && {type: 'viewers', ...resource.name, count: users.length, users};
-    if (users) for (const connection of this.#watchers(resource)) connection.say(resource.viewers);
+    resource.viewers = users;
+    for (const connection of this.#watchers(resource)) connection.say(this.#viewersFrame(resource, connection));
+  }
+
+  #viewersFrame({name, viewers}, connection) {
+    const isPoll = Boolean(connection.frames);
+    return {type: 'viewers', ...name, count: viewers?.length ?? 0, users: viewers ?? [], digest: isPoll ? viewers?.join() : undefined};
   }
 
   /** Until the returned function is called, a `watch` on a WebSocket waits. */
@@ -79,14 +92,20 @@ export class LiveResources {
   }
 
   /** Returns the frame or frames that answer a watch, if there are any. */
-  watch(connection, {about, workspace, seq, answered}) {
+  watch(connection, {about, workspace, seq, answered, viewers: digest}) {
     const resource = this.#get(about, workspace);
     if (resource.until <= this.clock.now) return this.#denial(resource);
 
     resource.watchers.add(connection);
     if ([...this.#resources.values()].filter(({watchers}) => watchers.has(connection)).length > LIMIT) throw new Error('too many watches');
-    if (!answered) return [{...this.#frame(resource), expiresIn: resource.until - this.clock.now}].concat(resource.viewers ?? []);
 
-    return seq === resource.seq ? undefined : this.#frame(resource);
+    const isStream = Boolean(connection.body);
+    if (isStream && resource.viewers) this.clock.after(STREAM_LIFE, null, () => this.gateway.open.delete(connection) && connection.end());
+
+    const viewers = resource.viewers?.join() === digest ? [] : [this.#viewersFrame(resource, connection)];
+    const answer = {...this.#frame(resource), expiresIn: resource.until - this.clock.now, viewers: resource.viewers ? undefined : false};
+    if (!answered) return [answer, ...viewers];
+
+    return seq === resource.seq ? viewers : [this.#frame(resource), ...viewers];
   }
 }

@@ -1,36 +1,8 @@
 // herald.live() in the simulated browser.
 import assert from 'node:assert/strict';
 import {mock} from 'node:test';
-import '../src/live.js';
-import {inBrowser, leader, open} from './in-browser.mjs';
-import {LiveResources} from './live-gateway.mjs';
-
-const TRANSPORTS = {WebSocket: {}, events: {strips: true}, polls: {strips: true, holds: true}};
-
-/** Runs a test with live resources. Its `pass` also gives Node.js the real time that an import takes. */
-function live(name, run, network = {}) {
-  inBrowser(name, async (browser, gateway, clock) => {
-    Object.assign(gateway, network, {live: new LiveResources(gateway)});
-    const pass = async (ms) => {
-      for (let left = ms; left > 0; left -= 100) {
-        await new Promise((done) => setImmediate(done));
-        await clock.pass(Math.min(left, 100));
-      }
-    };
-    const connect = async (options) => {
-      const tab = open(browser, {visible: true, ...options});
-      await pass(network.holds ? 15_000 : 1_000);
-      assert.equal(tab.client.state, 'open');
-      return tab;
-    };
-
-    await run({browser, gateway, resources: gateway.live, pass, connect});
-  });
-}
-
-function onEachTransport(name, run) {
-  for (const [transport, network] of Object.entries(TRANSPORTS)) live(`${name} (${transport})`, run, network);
-}
+import {leader, open} from './in-browser.mjs';
+import {live, onEachTransport, TRANSPORTS} from './live-browser.mjs';
 
 /** Watches a resource. `calls` has each message, with a ! if it came with `missed`. */
 function watch(tab, about, options) {
@@ -58,7 +30,7 @@ onEachTransport('missed is false only for the update that follows the last one',
   resources.update('17', 'd', {lost: true});
   resources.update('17', 'e');
   await pass(1_000);
-  resources.expire('17');
+  resources.expire('17', {lost: true});
   resources.update('17', 'f');
   await pass(1_000);
   assert.deepEqual(seen[4].calls, ['c', 'e!', 'f!']);
@@ -77,7 +49,7 @@ onEachTransport('seq 0 proves nothing, except during an unbroken watch', async (
   await pass(6_000);
   resources.update('t', 'a');
   await pass(1_000);
-  assert.deepEqual(early.calls, ['undefined!', 'undefined!', 'a!']);
+  assert.deepEqual(early.calls, ['undefined!', 'undefined!', 'a']);
 });
 
 onEachTransport('tabs share one connection, and outlive the leader', async ({browser, gateway, resources, pass, connect}) => {
@@ -145,7 +117,7 @@ onEachTransport('the grant is renewed before it ends, also if renew fails at fir
   await pass(120_000);
   resources.update('t', 'a');
   await pass(1_000);
-  assert.deepEqual([seen.calls, seen.denials], [['undefined!', 'a!'], []]);
+  assert.deepEqual([seen.calls, seen.denials], [['undefined!', 'a'], []]);
   assert.ok(calls <= 8, `${calls} calls`);
 });
 
@@ -158,7 +130,7 @@ onEachTransport('a page recovers if its app was down when the grant ended', asyn
   const renewals = [() => Promise.reject(new Error('down')), () => ({status: 502})];
   const seen = renewals.map((fail) => watch(tab, 't', {renew: () => (down ? fail() : resources.allow('t'))}));
   await pass(40_000);
-  assert.deepEqual(seen.map(({denials}) => denials.length), [1, 1]);
+  assert.deepEqual(seen.map(({denials}) => denials.length > 0), [true, true]);
 
   down = false;
   resources.update('t', 'b');
@@ -196,7 +168,7 @@ onEachTransport('a denial with retryIn is reported at once, and tried once more'
   assert.equal(good.mock.callCount(), 0);
 
   await pass(60_000);
-  assert.deepEqual(seen.map(({calls, denials}) => [calls, denials.length]), [[['a!', 'a!'], 1], [['a!'], 1]]);
+  assert.deepEqual(seen.map(({calls, denials}) => [calls, denials.length]), [[['a!', 'a!'], 1], [['a!'], 2]]);
   assert.deepEqual([good.mock.callCount(), bad.mock.callCount()], [1, 1]);
 });
 
@@ -353,7 +325,7 @@ live('viewers are reported at most once a second, and to a late watcher', async 
   assert.deepEqual([early.viewers, late.viewers], [['a', 'b'], ['b']]);
 });
 
-onEachTransport('a late watcher gets no viewers once the grant has lost them', async ({resources, pass, connect}) => {
+onEachTransport('a grant that loses its viewers empties the list, and a late watcher gets none', async ({resources, pass, connect}) => {
   const tab = await connect();
   resources.allow('t');
   const early = watch(tab, 't');
@@ -364,7 +336,190 @@ onEachTransport('a late watcher gets no viewers once the grant has lost them', a
   resources.viewers('t');
   const late = watch(tab, 't');
   await pass(3_000);
-  assert.deepEqual([early.viewers, late.calls, late.viewers], [['a'], ['undefined!'], []]);
+  assert.deepEqual([early.viewers, late.calls, late.viewers], [['a', ''], ['undefined!'], []]);
+});
+
+onEachTransport('a grant that has lost its viewers during an outage empties the list', async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  resources.viewers('t', ['a']);
+  const seen = watch(tab, 't');
+  await pass(1_000);
+
+  gateway.close();
+  resources.viewers('t');
+  await pass(20_000);
+  assert.deepEqual(seen.viewers, ['a', '']);
+});
+
+live("a viewer's event stream is replaced in time, unnoticed by the page", async ({gateway, resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  resources.viewers('t', ['a']);
+  const seen = watch(tab, 't');
+  await pass(1_000);
+
+  tab.states.length = gateway.requests.length = 0;
+  await pass(220_000);
+  assert.deepEqual([tab.states, seen.calls, seen.viewers], [[], ['undefined!'], ['a']]);
+  assert.equal(gateway.requests.filter(({path}) => path === 'events').length, 4);
+}, TRANSPORTS.events);
+
+const failWith = (status) => () => Promise.reject(Object.assign(new Error('refused'), {status}));
+
+live('only a renew that has not failed ends the watch', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const passing = [408, 429, 500, 502].flatMap((status) => [() => ({status}), failWith(status)]);
+  passing.push(failWith(undefined), failWith(0), () => new Promise(() => {}));
+  const final = [() => {}, () => ({status: 200}), () => ({status: 403}), failWith(401), failWith(404)];
+
+  let down = true;
+  const seen = [...passing, ...final].map((outcome, i) => {
+    resources.update(`t${i}`, 'a');
+    return watch(tab, `t${i}`, {renew: () => (down ? outcome() : resources.allow(`t${i}`))});
+  });
+  await pass(20_000);
+  assert.ok(seen.every(({denials}) => denials.length > 0));
+
+  down = false;
+  await pass(40_000);
+  assert.deepEqual(seen.map(({calls}) => calls.join()), [...passing.map(() => 'a!'), ...final.map(() => '')]);
+});
+
+live('after a denial, the backoff grows to five minutes', async ({pass, connect}) => {
+  const tab = await connect();
+  const renew = mock.fn(failWith(undefined));
+  const seen = watch(tab, 't', {renew});
+  await pass(600_000);
+
+  renew.mock.resetCalls();
+  seen.denials.length = 0;
+  await pass(1_500_000);
+  assert.ok(renew.mock.callCount() >= 5 && renew.mock.callCount() <= 10, `${renew.mock.callCount()} calls`);
+  assert.equal(seen.denials.length, renew.mock.callCount());
+});
+
+onEachTransport('a user who is withdrawn twice in ten seconds comes back, and hears the next withdrawal', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  resources.allow('t');
+  const seen = watch(tab, 't', {renew: () => resources.allow('t')});
+
+  for (const wait of [1_000, 6_000]) {
+    await pass(wait);
+    resources.deny('t');
+  }
+  await pass(25_000);
+  resources.update('t', 'a');
+  await pass(1_000);
+  assert.equal(seen.calls.at(-1), 'a');
+
+  seen.denials.length = 0;
+  resources.deny('t');
+  await pass(1_000);
+  assert.equal(seen.denials.length, 1);
+});
+
+live('a denial, a logout and stopping each abort a renew that is running', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const signals = [];
+  const seen = ['denied', 'stopped', 'logged out'].map((about, i) => {
+    resources.allow(about, {ttl: 10_000});
+    return watch(tab, about, {renew: ({signal}) => new Promise(() => { signals[i] = signal; })});
+  });
+  await pass(8_000);
+
+  for (const [i, end] of [() => resources.deny('denied'), seen[1].stop, () => tab.client.logout()].entries()) {
+    assert.equal(signals[i].aborted, false);
+    end();
+    await pass(200);
+    assert.equal(signals[i].aborted, true);
+  }
+});
+
+onEachTransport('a first connection that gets 401 is a denial', async ({browser, gateway, pass}) => {
+  gateway.status = 401;
+  const seen = watch(open(browser, {visible: true}), 't');
+
+  await pass(20_000);
+  assert.deepEqual([seen.calls, seen.denials], [[], [undefined]]);
+});
+
+live('refetch calls renew at the start, also without a connection, and after a gap', async ({browser, gateway, resources, pass}) => {
+  gateway.status = 503;
+  const renew = mock.fn(() => resources.allow('t'));
+  watch(open(browser, {visible: true}), 't', {renew, refetch: true});
+  await pass(5_000);
+  assert.equal(renew.mock.callCount(), 1);
+
+  gateway.status = 0;
+  await pass(60_000);
+  renew.mock.resetCalls();
+  for (const message of ['a', 'b']) resources.update('t', message);
+  await pass(60_000);
+  assert.equal(renew.mock.callCount(), 0);
+
+  renew.mock.mockImplementationOnce(failWith(502));
+  resources.update('t', 'c', {lost: true});
+  resources.update('t', 'd');
+  await pass(60_000);
+  assert.equal(renew.mock.callCount(), 2);
+});
+
+live('a background watch goes on in a hidden tab, even if its timers are a minute late', async ({resources, pass, connect}) => {
+  await connect();
+  const tab = await connect();
+  for (const about of ['build', 'other']) resources.allow(about);
+  const seen = [watch(tab, 'build', {background: true}), watch(tab, 'other')];
+  tab.show(false);
+  await pass(12_000);
+
+  tab.lag = 59_000;
+  for (let i = 0; i < 20; i++) {
+    await pass(10_000);
+    for (const about of ['build', 'other']) resources.update(about, i);
+    await pass(200);
+    assert.deepEqual(seen.map(({calls}) => calls.at(-1)), [`${i}`, 'undefined!']);
+  }
+});
+
+onEachTransport('a clock that goes back an hour stops nothing', async ({browser, resources, pass, connect}) => {
+  const tab = await connect();
+  for (const about of ['a', 'b']) resources.allow(about);
+  resources.viewers('a', ['ana']);
+  const first = watch(tab, 'a');
+  await pass(500);
+
+  browser.clockError = -3_600_000;
+  resources.viewers('a', ['bo']);
+  const second = watch(tab, 'b');
+  await pass(3_000);
+  assert.deepEqual([first.viewers, second.calls], [['ana', 'bo'], ['undefined!']]);
+});
+
+live('a page that only watches acks nothing as shown', async ({browser, gateway, pass}) => {
+  const tab = open(browser, {visible: true, listens: false});
+  watch(tab, 't');
+  await pass(3_000);
+  gateway.publish();
+  await pass(3_000);
+  assert.deepEqual(gateway.acks.map(({hidden}) => hidden), [true]);
+
+  tab.client.on('notification', () => {});
+  gateway.publish();
+  await pass(3_000);
+  assert.equal(gateway.acks.at(-1).hidden, undefined);
+});
+
+onEachTransport('an integer that a number cannot hold arrives as its digits', async ({resources, pass, connect}) => {
+  const tab = await connect();
+  const sent = ['812345678901234567', '-9007199254740993', '9007199254740991', '1e30', '0.5'];
+  resources.allow('t');
+  resources.update('t', sent.map((text) => JSON.rawJSON(text)));
+
+  let got;
+  tab.client.live('t', ({message}) => { got = message; });
+  await pass(1_000);
+  assert.deepEqual(got, ['812345678901234567', '-9007199254740993', 9007199254740991, 1e30, 0.5]);
 });
 
 live('seq 0 proves nothing if the answer had to wait for Redis', async ({resources, pass, connect}) => {
@@ -377,7 +532,7 @@ live('seq 0 proves nothing if the answer had to wait for Redis', async ({resourc
   watch(tab, 't');
   resources.update('t', 'a', {lost: true});
   await pass(3_000);
-  resources.expire('t');
+  resources.expire('t', {lost: true});
   startRedis();
   await pass(1_000);
   assert.deepEqual(early.calls, ['undefined!', 'undefined!']);

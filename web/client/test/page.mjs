@@ -74,6 +74,7 @@ export function controlPage() {
     mock.getter(globalThis, 'navigator', () => ({})); // with Node's Web Locks, the clients would share a connection
     sessionStorage.clear();
     mock.timers.enable({apis: ['setTimeout', 'Date'], now: START});
+    mock.method(performance, 'now', () => Date.now() - START);
     mock.method(Math, 'random', () => 0.5);
     mock.method(globalThis, 'fetch', async (url, init) => {
       const request = {url: new URL(url), ...init};

@@ -893,7 +893,7 @@ inBrowser('a tab that takes the lead fetches the counts when they are due', asyn
   };
   const tabs = [open(browser), open(browser)];
   for (const tab of tabs) {
-    tab.env.fetch = () => new Promise((done) => { clock.after(200, tab, () => done({status: 200, json: async () => counts(), headers: new Headers()})); });
+    tab.env.fetch = () => new Promise((done) => { clock.after(200, tab, () => done({status: 200, text: async () => JSON.stringify(counts()), headers: new Headers()})); });
   }
   for (let i = 0; i < 10; i++) {
     await clock.pass(400_000);

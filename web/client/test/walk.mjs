@@ -121,7 +121,7 @@ async function step(model) {
 
 const browser = new Browser(seed);
 browser.late = 1_000;
-Date.now = () => browser.clock.now;
+Date.now = performance.now = () => browser.clock.now;
 Math.random = browser.random;
 const model = new Model(browser);
 let at = 0;

@@ -12,6 +12,7 @@ const settled = () => new Promise((done) => setImmediate(done));
 /** A tally of `acme`, whose gateway responds with `respond`. */
 function tallied(t, respond) {
   t.mock.timers.enable({apis: ['setTimeout', 'Date'], now: 1e12});
+  t.mock.method(performance, 'now', () => Date.now());
   const client = Object.assign(new Emitter(), {state: 'open', counts: t.mock.fn(respond)});
   const tally = new Tally(client, () => {});
   tally.follow('acme', true);

@@ -329,6 +329,17 @@ function join(parts) {
   return { ok: !error, ...error && { error }, results: parts.flatMap((part) => part.results ?? []), ...warnings.length > 0 && { warnings } };
 }
 
+// src/json.js
+var parse = (text) => JSON.parse(
+  text,
+  /** @type {any} */
+  keepDigits
+);
+function keepDigits(_key, value, context) {
+  const unsafe = typeof value === "number" && !Number.isSafeInteger(value);
+  return unsafe && /^-?\d+$/.test(context?.source ?? "") ? context?.source : value;
+}
+
 // src/server/direct.ts
 var denoClients = /* @__PURE__ */ new Map();
 function direct({ hostname, port, protocol, origin }) {
@@ -487,7 +498,7 @@ function cancelled(signal, last) {
 }
 function parseObject(text) {
   try {
-    const value = JSON.parse(text);
+    const value = parse(text);
     return value && typeof value === "object" && !Array.isArray(value) ? value : void 0;
   } catch {
     return void 0;

@@ -157,6 +157,9 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. A tab
      * that has been hidden for ten seconds stops watching, and catches up when it is shown.
      *
+     * Once you have called this method, the client reports a notification as shown only if a `notification` listener shows
+     * it. So a page that only watches resources doesn't cancel the user's emails.
+     *
      * All of a browser's tabs together can watch 50 resources. The client loads the file `live.js` when a tab first calls
      * this method.
      *
@@ -164,7 +167,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * @param {string|number} about Your name for the resource, such as `ticket:17`.
      * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, seq, missed}`.
      * @param {import('./types.js').LiveOptions} [options] The resource's `workspace`, the `since` that your page already
-     *   has, and the functions `renew`, `denied` and `viewers`.
+     *   has, the functions `renew`, `denied` and `viewers`, and the flags `refetch` and `background`.
      * @returns {() => void}
      */
     live<Value = any>(about: string | number, handler: (update: import('./types.js').LiveUpdate<Value>) => void, options?: import('./types.js').LiveOptions): () => void;

@@ -2,6 +2,7 @@ export type Wish = {
     id: number;
     about: string;
     workspace?: string;
+    slow?: boolean;
 };
 export type Report = {
     about: string;
@@ -36,7 +37,7 @@ export type Watch = {
      */
     asked?: number[];
     /**
-     * Date.now() of the first attempt
+     * now() of the first attempt
      */
     askedAt: number;
     /**
@@ -44,7 +45,7 @@ export type Watch = {
      */
     attempts: number;
     /**
-     * Date.now()
+     * now()
      */
     retryAt: number;
     /**
@@ -73,7 +74,7 @@ export declare class Watches {
     constructor(tab: import('./tab.js').Tab, publish: (report: Report) => void, changed: () => void);
     /** Whether the gateway has yet to learn of a change. */
     get busy(): boolean;
-    /** The Date.now() at which `set` should be called again. */
+    /** The now() at which `set` should be called again. */
     get dueAt(): number;
     /** @param {Wish[]} wishes of all tabs */
     set(wishes: Wish[]): void;

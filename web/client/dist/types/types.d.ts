@@ -536,8 +536,9 @@ export type LiveUpdate<Value = any> = {
     seq: number;
     /**
      * `false` only if this update directly follows the last one that your handler received, or
-     * the one in `since`. If your messages describe changes rather than the whole state, fetch the state again when it
-     * is `true`.
+     * the one in `since`. That includes a resource's first update, if the page has watched without a break since the
+     * resource was empty. If your messages describe changes rather than the whole state, fetch the state again when it
+     * is `true`, or set `refetch`.
      */
     missed: boolean;
 };
@@ -552,23 +553,36 @@ export type LiveOptions = {
      */
     since?: number;
     /**
-     * Asks your backend to grant access again, and returns a promise. The client calls it
-     * before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
-     * denial. If the grant ends while the function throws or returns a response with a 5xx status, `denied` is called, but
-     * the client keeps trying, and calls your handler again when it succeeds.
+     * Asks your backend to grant access again. The client
+     * calls it before the grant ends, and after a denial. It has failed if it takes 15 seconds, throws, or returns or throws
+     * something whose `status` is 408, 429, or 500 and above. An error with any other `status` is not a failure. The client
+     * repeats a failed call with backoff, which grows to 30 seconds, or to five minutes after a denial. Pass `signal` to
+     * `fetch()`, so that a late response can't show data after a denial or a logout.
      */
-    renew?: () => unknown;
+    renew?: (request: {
+        signal: AbortSignal;
+    }) => unknown;
     /**
-     * Called when the user has no access, and `renew` hasn't helped. The client
-     * then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
-     * tries once more about ten seconds later. If that succeeds, your handler is called again.
+     * Set this if `renew` also fetches and shows your data. The client then calls it at the start
+     * too, unless you give `since`, and whenever your handler gets `missed`.
+     */
+    refetch?: boolean;
+    /**
+     * Keeps watching while the tab is hidden, unless the browser freezes it.
+     */
+    background?: boolean;
+    /**
+     * Called when the user has no access or isn't logged in, and again after
+     * each `renew` that hasn't helped. The client keeps trying while `renew` fails, and ten seconds after your backend has
+     * withdrawn the access. If a try succeeds, your handler is called again. The watch ends when a denial follows a `renew`
+     * that hasn't failed.
      * The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
      * case, watching begins as soon as one of those is stopped.
      */
     denied?: (error?: Error) => void;
     /**
      * Called with the users who are watching, at most once a second. The
-     * user's grant must have `viewers: true`.
+     * user's grant must have `viewers: true`. If it loses that, the function gets an empty list.
      */
     viewers?: (viewers: Viewers) => void;
 };
@@ -907,8 +921,9 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   none was sent or the last one has expired.
  * @property {number} seq Identifies the update, or is 0 if there is none. Compare it only for equality.
  * @property {boolean} missed `false` only if this update directly follows the last one that your handler received, or
- *   the one in `since`. If your messages describe changes rather than the whole state, fetch the state again when it
- *   is `true`.
+ *   the one in `since`. That includes a resource's first update, if the page has watched without a break since the
+ *   resource was empty. If your messages describe changes rather than the whole state, fetch the state again when it
+ *   is `true`, or set `refetch`.
  */
 /**
  * The options of `live()`.
@@ -917,17 +932,22 @@ export type Shows = (labels: Labels) => boolean | undefined;
  * @property {string} [workspace] The resource's workspace. Leave it out only if the resource has no workspace.
  * @property {number} [since] The `seq` that your backend got when it granted access, before it read the page's data. If
  *   that update is still the newest, your handler isn't called for it.
- * @property {() => unknown} [renew] Asks your backend to grant access again, and returns a promise. The client calls it
- *   before the grant ends, and repeats the call with backoff until the grant is extended. It also calls it once after a
- *   denial. If the grant ends while the function throws or returns a response with a 5xx status, `denied` is called, but
- *   the client keeps trying, and calls your handler again when it succeeds.
- * @property {(error?: Error) => void} [denied] Called when the user has no access, and `renew` hasn't helped. The client
- *   then stops watching. If your backend has just withdrawn the access, `denied` is called at once, and the client
- *   tries once more about ten seconds later. If that succeeds, your handler is called again.
+ * @property {(request: {signal: AbortSignal}) => unknown} [renew] Asks your backend to grant access again. The client
+ *   calls it before the grant ends, and after a denial. It has failed if it takes 15 seconds, throws, or returns or throws
+ *   something whose `status` is 408, 429, or 500 and above. An error with any other `status` is not a failure. The client
+ *   repeats a failed call with backoff, which grows to 30 seconds, or to five minutes after a denial. Pass `signal` to
+ *   `fetch()`, so that a late response can't show data after a denial or a logout.
+ * @property {boolean} [refetch] Set this if `renew` also fetches and shows your data. The client then calls it at the start
+ *   too, unless you give `since`, and whenever your handler gets `missed`.
+ * @property {boolean} [background] Keeps watching while the tab is hidden, unless the browser freezes it.
+ * @property {(error?: Error) => void} [denied] Called when the user has no access or isn't logged in, and again after
+ *   each `renew` that hasn't helped. The client keeps trying while `renew` fails, and ten seconds after your backend has
+ *   withdrawn the access. If a try succeeds, your handler is called again. The watch ends when a denial follows a `renew`
+ *   that hasn't failed.
  *   The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
  *   case, watching begins as soon as one of those is stopped.
  * @property {(viewers: Viewers) => void} [viewers] Called with the users who are watching, at most once a second. The
- *   user's grant must have `viewers: true`.
+ *   user's grant must have `viewers: true`. If it loses that, the function gets an empty list.
  */
 /**
  * The users who are watching a live resource.

@@ -1548,7 +1548,10 @@ export interface LiveUpdate {
    * than the stored version. An update without one always wins.
    */
   version?: number;
-  /** How long Herald keeps the update. The default is an hour, and the maximum is 30 days. */
+  /**
+   * How long Herald keeps the update, at most 30 days. Without it, the update lasts an hour, and
+   * for as long as it is watched.
+   */
   ttl?: Duration;
 }
 
@@ -1582,7 +1585,10 @@ export interface LiveAccess {
    * shortens an earlier one.
    */
   ttl?: Duration;
-  /** Lists the allowed users as viewers while they watch, and shows them the other viewers. */
+  /**
+   * Lists the allowed users as viewers while they watch, and shows them the other viewers.
+   * `false` ends that. Without it, a grant that is still running keeps its value.
+   */
   viewers?: boolean;
 }
 

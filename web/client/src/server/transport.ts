@@ -1,3 +1,4 @@
+import {parse} from '../json.js';
 import {direct} from './direct.js';
 import {HeraldError} from './error.js';
 import {logOnce, warnOfUnknown} from './warnings.js';
@@ -191,7 +192,7 @@ function cancelled(signal: AbortSignal, last?: HeraldError): HeraldError {
 
 export function parseObject(text: string): Record<string, unknown> | undefined {
   try {
-    const value = JSON.parse(text);
+    const value = parse(text);
     return value && typeof value === 'object' && !Array.isArray(value) ? value : undefined;
   } catch {
     return undefined;

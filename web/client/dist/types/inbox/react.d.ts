@@ -191,8 +191,8 @@ export type UseLiveOptions<Value = any> = import('herald-client').LiveOptions & 
  * @param {string|number|null|undefined} about Your name for the resource. If it is `null` or `undefined`, the hook
  *   watches nothing.
  * @param {UseLiveOptions<Value>} [options] The same options as in `LiveOptions`. In addition, the
- *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads `since`
- *   only when it begins to watch a resource.
+ *   function `onUpdate` is called with each `LiveUpdate`. The hook always calls the newest functions, and reads the other
+ *   options only when it begins to watch a resource.
  * @returns {LiveState<Value>}
  */
 export declare function useLive<Value = any>(herald: Herald | undefined, about: string | number | null | undefined, options?: UseLiveOptions<Value>): LiveState<Value>;

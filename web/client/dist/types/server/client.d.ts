@@ -118,7 +118,7 @@ export interface LeaveOptions {
  * the first one that fails.
  *
  * A `BigInt` is sent as a string, a `Set` as an array, and a `Map` as an object. For an ID of 2^53
- * or more, use a string or a `BigInt`.
+ * or more, use a string or a `BigInt`. Such an integer in a response or a webhook becomes a string.
  *
  * The client doesn't follow redirects. On Deno and Bun, it uses `HTTPS_PROXY`, `HTTP_PROXY` and
  * `NO_PROXY`, except for a loopback address. Node uses a proxy only if you tell it to. If you do,
