@@ -28,7 +28,8 @@ type LiveUpdate struct {
 	// version too.
 	Version *int64 `json:"version,omitzero"`
 
-	// How long Herald keeps the update. The default is an hour, and the maximum is 30 days.
+	// How long Herald keeps the update, at most 30 days. Without it, the update lasts an hour, and
+	// for as long as it is watched.
 	TTL Duration `json:"ttl,omitzero"`
 }
 
@@ -83,7 +84,25 @@ type LiveAccess struct {
 	TTL Duration `json:"ttl,omitzero"`
 
 	// Lists the allowed users as viewers while they watch, and shows them the other viewers.
+	// Without it or NoViewers, a grant that is still running keeps its value.
 	Viewers bool `json:"viewers,omitzero"`
+
+	// Ends Viewers for the allowed users. It wins if you set both.
+	NoViewers bool `json:"-"`
+}
+
+// MarshalJSON writes Viewers and NoViewers as one field.
+func (a LiveAccess) MarshalJSON() ([]byte, error) {
+	type fields LiveAccess
+
+	if !a.NoViewers {
+		return marshalText(fields(a))
+	}
+
+	return marshalText(struct {
+		fields
+		Viewers bool `json:"viewers"`
+	}{fields: fields(a)})
 }
 
 // LiveAccessResult is the result of a change to who may watch a resource.

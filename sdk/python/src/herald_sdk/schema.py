@@ -1651,7 +1651,8 @@ class LiveUpdate(_LiveUpdate, total=False):
     higher than the stored version. An update without one always wins.
     """
     ttl: Duration
-    """How long Herald keeps the update. The default is an hour, and the maximum is 30 days."""
+    """How long Herald keeps the update, at most 30 days. Without it, the update lasts an hour, and
+    for as long as it is watched."""
 
 
 class _LiveUpdateResult(TypedDict):
@@ -1690,7 +1691,8 @@ class LiveAccess(_LiveResource, total=False):
     shortens an earlier one.
     """
     viewers: bool
-    """Lists the allowed users as viewers while they watch, and shows them the other viewers."""
+    """Lists the allowed users as viewers while they watch, and shows them the other viewers.
+    `False` ends that. Without it, a grant that is still running keeps its value."""
 
 
 class LiveAccessResult(TypedDict):
