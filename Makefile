@@ -69,8 +69,8 @@ year: ## 400 days of use in minutes, on amd64; prints memory by key family; REDI
 simulate: deps ## SEEDS=1-200 simulated lives, judged by the delivery rules; every tenth on a Cluster, every tenth with kills
 	REQUIRE_TOOLS=1 go test -count=1 -timeout 0 -run '^TestLives' ./tests/simulation -sim.seeds=$(SEEDS) -sim.cluster=10 -sim.kills=10
 
-simulate-live: deps ## LIVE_SEEDS=60 seeded scenarios of live resources, with faults
-	REQUIRE_TOOLS=1 go test -count=1 -timeout 0 ./tests/live -live.seeds=$(LIVE_SEEDS)
+simulate-live: deps ## LIVE_SEEDS=60 seeded scenarios of live resources, with faults; half of them beside a node of the last release
+	REQUIRE_TOOLS=1 go test -count=1 -timeout 0 ./tests/live -live.seeds=$(LIVE_SEEDS) -live.mixed
 
 simulate-cover: deps ## the statements of the gateway that the lives of SEEDS=1-200 reach; writes artefacts/simulation.cover
 	scripts/simcover.sh $(SEEDS)

@@ -92,7 +92,7 @@ type accessRequest struct {
 	Allow   []string `json:"allow,omitempty"`
 	Deny    []string `json:"deny,omitempty"`
 	TTL     int      `json:"ttl,omitempty"`
-	Viewers bool     `json:"viewers,omitempty"`
+	Viewers *bool    `json:"viewers,omitempty"`
 
 	NoWorkspace bool `json:"noWorkspace,omitempty"`
 }
@@ -101,8 +101,19 @@ type accessResponse struct{ Refused []string }
 
 // grant takes a ttl in seconds, or 0 for the default.
 func (s *scenario) grant(r resource, viewers bool, ttl int, users ...string) {
+	node := s.backendNode()
+	request := accessRequest{resource: r, Allow: users, TTL: ttl, Viewers: &viewers}
+
+	// A grant that would not change the flag may omit it.
+	s.locked(func() {
+		a := s.accessOf(users[0], r)
+		if len(users) == 1 && !s.isOld(node) && !a.expiring && viewers == (a.allowed && a.viewers) {
+			request.Viewers = nil
+		}
+	})
+
 	var response accessResponse
-	c := s.request(s.backendNode(), "POST", "/live/access", accessRequest{resource: r, Allow: users, TTL: ttl, Viewers: viewers}, &response)
+	c := s.request(node, "POST", "/live/access", request, &response)
 
 	s.log("granted %s to %v, viewers %t, ttl %d, refused %v", r, users, viewers, ttl, response.Refused)
 
@@ -130,6 +141,7 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 	d := &denial{}
 	node := s.backendNode()
 	userPath := "/users/" + url.PathEscape(user)
+	noWorkspace := r.Workspace == "" && !s.isOld(node)
 
 	s.log("denying %s to %s by %s on node %d", r, user, kind, node)
 
@@ -139,12 +151,12 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 		users := [][]string{{user}, {user, "passer-by"}, {"passer-by", user}}[len(s.denials)%3]
 
 		d.covers = func(u string, other resource) bool { return slices.Contains(users, u) && other == r }
-		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, NoWorkspace: r.Workspace == "", Deny: users}, nil)
+		d.call = s.request(node, "POST", "/live/access", accessRequest{resource: r, NoWorkspace: noWorkspace, Deny: users}, nil)
 	case byAllowAndDeny:
 		var response accessResponse
 
 		d.covers = func(u string, other resource) bool { return u == user && other == r }
-		both := accessRequest{resource: r, NoWorkspace: r.Workspace == "", Allow: []string{user}, Deny: []string{user}}
+		both := accessRequest{resource: r, NoWorkspace: noWorkspace, Allow: []string{user}, Deny: []string{user}}
 		d.call = s.request(node, "POST", "/live/access", both, &response)
 
 		if !slices.Contains(response.Refused, user) {
@@ -154,7 +166,7 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 		s.awaitUpdates() // so that each update is known to be before or after the deletion
 
 		d.covers = func(_ string, other resource) bool { return other == r }
-		d.call = s.request(node, "DELETE", "/live?"+r.query(), nil, nil)
+		d.call = s.request(node, "DELETE", "/live?"+r.query(noWorkspace), nil, nil)
 
 		s.locked(func() { s.epochs[r]++ })
 	case byUser:
@@ -181,11 +193,11 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 	return d
 }
 
-func (r resource) query() string {
+func (r resource) query(noWorkspace bool) string {
 	query := url.Values{"about": {r.About}}
 	if r.Workspace != "" {
 		query.Set("workspace", r.Workspace)
-	} else {
+	} else if noWorkspace {
 		query.Set("noWorkspace", "true")
 	}
 
@@ -212,7 +224,7 @@ func (s *scenario) wrongState(r resource, final bool) (list []string) {
 		}
 	}
 
-	s.request(s.backendNode(), "GET", "/live?"+r.query(), nil, &state)
+	s.request(s.backendNode(), "GET", "/live?"+r.query(false), nil, &state)
 	slices.Sort(state.Viewers.Users)
 
 	s.mu.Lock()

@@ -27,8 +27,9 @@ import (
 
 var (
 	seeds = flag.Int("live.seeds", len(setups), "play the seeds from 1 to this one")
+	mixed = flag.Bool("live.mixed", false, "in every other round of setups, the first node runs the last release until it is killed")
 
-	// A node reads a silent resource again after 30 seconds, so a longer timeout would hide every lost update.
+	// On a Cluster, a node notices a lost message by itself within 90 seconds, so a long timeout would hide it.
 	timeout = flag.Duration("live.timeout", 20*time.Second, "how long pages may take to reach the right state")
 )
 
@@ -59,11 +60,12 @@ func TestSeeds(t *testing.T) {
 
 		chosen := setups[(seed-1)%len(setups)]
 		name := fmt.Sprintf("seed %d %s %s", seed, chosen.redis, chosen.routing)
+		withRelease := *mixed && (seed-1)/len(setups)%2 == 1
 
 		playing.Go(func() {
 			defer slots.Release(1)
 
-			t.Run(name, func(t *testing.T) { newScenario(deploy(t, chosen), seed).play() })
+			t.Run(name, func(t *testing.T) { newScenario(deploy(t, chosen, withRelease), seed).play() })
 		})
 	}
 }
@@ -79,9 +81,10 @@ type deployment struct {
 	redisURL  string
 
 	nodes [nodeCount]atomic.Pointer[gatewaytest.Gateway]
+	old   *gatewaytest.Gateway // the node of the last release, if there is one
 }
 
-func deploy(t *testing.T, chosen setup) *deployment {
+func deploy(t *testing.T, chosen setup, withRelease bool) *deployment {
 	d := &deployment{t: t, network: newNetwork(t)}
 	d.settings = []string{"HERALD_ROUTING=" + chosen.routing, "HERALD_LIVE_LIMIT=off"}
 
@@ -101,8 +104,16 @@ func deploy(t *testing.T, chosen setup) *deployment {
 		d.startCluster(users)
 	}
 
+	if withRelease {
+		d.old = gatewaytest.Launch(t, gatewaytest.LastRelease(t).Build(t, "cmd/gateway"), d.settingsOf(0)...)
+		d.old.AwaitReady()
+		d.nodes[0].Store(d.old)
+	}
+
 	for node := range nodeCount {
-		d.startNode(node)
+		if d.node(node) == nil {
+			d.startNode(node)
+		}
 	}
 
 	return d
@@ -163,10 +174,17 @@ func (d *deployment) command(server *redistest.Server, args ...any) {
 // redisUser is the name by which the proxies recognize a node's connections.
 func redisUser(node int) string { return fmt.Sprint("live-node-", node) }
 
-func (d *deployment) startNode(node int) {
+func (d *deployment) settingsOf(node int) []string {
 	address := strings.Replace(d.redisURL, "://", "://"+redisUser(node)+":secret@", 1)
-	gateway := gatewaytest.Start(d.t, gatewaytest.Settings(address, d.settings...)...)
-	d.nodes[node].Store(gateway)
+
+	return gatewaytest.Settings(address, d.settings...)
 }
+
+func (d *deployment) startNode(node int) {
+	d.nodes[node].Store(gatewaytest.Start(d.t, d.settingsOf(node)...))
+}
+
+// isOld reports whether a node runs the last release, which knows no noWorkspace, and takes a missing viewers for false.
+func (d *deployment) isOld(node int) bool { return d.node(node) == d.old }
 
 func (d *deployment) node(node int) *gatewaytest.Gateway { return d.nodes[node].Load() }

@@ -89,10 +89,11 @@ type page struct {
 type connection struct {
 	cancel context.CancelFunc
 
-	greeted bool
-	bye     int
-	outbox  []any
-	wake    chan struct{}
+	greeted    bool
+	hadViewers bool
+	bye        int
+	outbox     []any
+	wake       chan struct{}
 
 	watchedSince map[resource]time.Time
 	named        map[int64]bool
@@ -268,6 +269,7 @@ func (p *page) takeLive(f frame) {
 	case f.Denied:
 		w.denied = true
 	case f.Type == "viewers":
+		c.hadViewers = true
 		c.viewerFrames[f.resource]++
 		f.tooOften = float64(c.viewerFrames[f.resource]) > f.at.Sub(f.watchedSince).Seconds()+1
 		w.viewers = f.Users

@@ -288,7 +288,7 @@ func (s *scenario) denyWhileGranting(kind denialKind, user string, r, raced reso
 	var granting sync.WaitGroup
 	if allowed || raced != r {
 		granting.Go(func() {
-			s.request(node, "POST", "/live/access", accessRequest{resource: raced, Allow: []string{user}, Viewers: viewers}, nil)
+			s.request(node, "POST", "/live/access", accessRequest{resource: raced, Allow: []string{user}, Viewers: &viewers}, nil)
 		})
 	}
 

@@ -49,6 +49,7 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
+	began := time.Now()
 	c := &connection{
 		cancel: cancel, wake: make(chan struct{}, 1),
 		watchedSince: map[resource]time.Time{}, named: map[int64]bool{}, viewerFrames: map[resource]int{},
@@ -81,6 +82,11 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 	defer p.model.mu.Unlock()
 
 	if ctx.Err() != nil || (err == nil && c.bye == 0) {
+		return false
+	}
+
+	// A viewer's event stream ends after 2.5 ping intervals, and the page must come straight back.
+	if p.transport == "events" && c.hadViewers && time.Since(began) > time.Minute {
 		return false
 	}
 
