@@ -9,31 +9,42 @@ const herald = new Herald({ url: GATEWAY_URL, apiKey: GATEWAY_KEY });
 
 export const app = express.Router();
 
+app.use('/client', express.static('node_modules/herald-client/dist'));
+
 app.get('/tickets/:id', async (req, res) => {
   const { id } = req.params;
   const { userId } = req.session;
+  res.set('Cache-Control', 'no-store');
   if (!userId || !await db.mayView(userId, id)) return res.sendStatus(403);
 
   const grant = await herald.changeLiveAccess({
     about: `ticket:${id}`, allow: [userId], viewers: true,
   }).catch(console.error);
 
-  res.json({ since: grant?.seq, ticket: await db.loadTicket(id) });
+  res.json({ granted: grant?.refused.length === 0, ticket: await db.loadTicket(id) });
 });
+
+/** @param {() => Promise<unknown>} request */
+function tellHerald(request) {
+  request().catch((error) => {
+    console.error(error);
+    if (error.retryable) setTimeout(tellHerald, 5000, request);
+  });
+}
 
 /** @param {string} id @param {{ title?: string, status?: string }} changes */
 async function updateTicket(id, changes) {
   const ticket = await db.saveTicket(id, changes);
 
-  await herald.updateLive({
+  tellHerald(() => herald.updateLive({
     about: `ticket:${id}`, message: ticket, version: ticket.version,
-  });
+  }));
 }
 
 /** @param {string} id @param {string} userId */
 async function withdrawAccess(id, userId) {
   await db.removeMember(id, userId);
-  await herald.changeLiveAccess({ about: `ticket:${id}`, deny: [userId] });
+  tellHerald(() => herald.changeLiveAccess({ about: `ticket:${id}`, deny: [userId] }));
 }
 
 app.put('/tickets/:id', async (req, res) => {

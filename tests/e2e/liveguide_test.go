@@ -2,10 +2,13 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,10 +35,9 @@ func TestLiveGuideShowsTheExamplesCode(t *testing.T) {
 
 	guide := withoutTypes(t, "../../docs/live.md")
 	example := withoutTypes(t, realtimeDir+"/tickets.js") + withoutTypes(t, realtimeDir+"/public/ticket.js")
-	dashboard := blockAfterHeading(t, "docs/live.md", "## Update a dashboard", "js") // has its own test
 
 	for _, code := range gatewaytest.CodeBlocks(guide, "js") {
-		if !strings.Contains(example, code) && !strings.Contains(dashboard, code) {
+		if !strings.Contains(example, code) {
 			t.Errorf("the example lacks\n%s", code)
 		}
 	}
@@ -122,37 +124,82 @@ func TestIntegrationTicketPageOnThreeNodes(t *testing.T) {
 	save(ana, "Solved", "Bo is back")
 	says(bo, "ticket", "Solved: Bo is back")
 
+	// While all nodes are down, a save succeeds and a new page loads. The open pages catch up afterwards.
+	others := slices.DeleteFunc([]string{"1", "2", "3"}, func(other string) bool { return other == node })
+	for _, other := range others {
+		enter(other, "Node "+other+" is down.")
+	}
+
+	save(ana, "Waiting", "Saved in the dark")
+	ana.await("an empty form", `document.getElementById("title").value === "" && `+textOf("error")+` === ""`)
+	says(b.openFocused(url+"ticket.html"), "ticket", "Waiting: Saved in the dark")
+
+	enter(node, "Node "+node+" is ready.")
+	says(bo, "ticket", "Waiting: Saved in the dark")
+
 	bo.run(`void fetch("/logout-everywhere", {method: "POST"})`)
 	says(bo, "ticket", "This ticket is not available.")
+
+	// The page watches again after a login in another tab.
+	logIn(strings.Replace(url, "127.0.0.1", "localhost", 1), "bo")
+	bo.run(`dispatchEvent(new Event("focus"))`)
+	says(bo, "ticket", "Waiting: Saved in the dark")
 }
 
-// guidePage runs the guide's dashboard and its React component. The app's route for grants is a stand-in that counts
-// its calls, and that the test answers.
+// guidePage runs the guide's React component. The app's route for grants is a stand-in that counts its calls, and that
+// the test answers.
 const guidePage = `
 import { createRoot } from 'react-dom/client';
 import { Herald } from 'herald-client';
 
-const $ = (id) => document.getElementById(id);
+const root = document.getElementById('react');
 const token = async () => (await (await window.fetch('/token?user=ana')).json()).token;
-const herald = new Herald($('waiting').dataset.gateway, { token });
+const herald = new Herald(root.dataset.gateway, { token });
 
 const granted = new Promise((resolve) => { window.grant = resolve; });
 window.renewals = 0;
 const fetch = () => { window.renewals++; return granted; };
 
 %s
-%s
-createRoot($('react')).render(<Queue herald={herald} />);
+createRoot(root).render(<Queue herald={herald} />);
 `
 
 func TestIntegrationDashboardOfTheLiveGuide(t *testing.T) {
 	t.Parallel()
 
+	mux := http.NewServeMux()
+	site := httptest.NewServer(mux)
+	t.Cleanup(site.Close)
+
+	g, _ := node(t, "HERALD_ALLOWED_ORIGINS="+site.URL)
+	page := strings.ReplaceAll(blockAfterHeading(t, "docs/live.md", "## Update a dashboard", "html"), "http://127.0.0.1:3000", g.URL)
+	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html>", page) })
+	mux.HandleFunc("/token.txt", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, gatewaytest.UserToken("alice")) })
+
+	responds(t, g.Backend("POST", "/live/access", `{"about":"queue","allow":["alice"]}`), 200, "")
+	responds(t, g.Backend("POST", "/live", `{"about":"queue","message":{"waiting":12}}`), 200, "")
+
+	p := startBrowser(t, g).openFocused(site.URL)
+	p.await("the stored update", textOf("waiting")+` === "12"`)
+
+	for _, step := range []struct{ path, fields, shows string }{
+		{"/live", `"message":{"waiting":0}`, "0"},
+		{"/live", `"message":{"waiting":812345678901234567}`, "812345678901234567"},
+		{"/live", `"message":{"waiting":1},"ttl":1`, "unknown"},
+		{"/live/access", `"deny":["alice"]`, "No access"},
+	} {
+		responds(t, g.Backend("POST", step.path, `{"about":"queue",`+step.fields+`}`), 200, "")
+		p.await(step.shows, fmt.Sprintf(`%s === %q`, textOf("waiting"), step.shows))
+	}
+}
+
+func TestIntegrationReactComponentOfTheLiveGuide(t *testing.T) {
+	t.Parallel()
+
 	dir := t.TempDir()
 	files := map[string]string{
-		"page.html": `<!doctype html><script type="module" src="/page.js"></script><p id="waiting" data-gateway="GATEWAY"></p><div id="react"></div>`,
-		"page.jsx": fmt.Sprintf(guidePage,
-			blockAfterHeading(t, "docs/live.md", "## Update a dashboard", "js"), blockAfterHeading(t, "docs/live.md", "## Use React", "jsx")),
+		"page.html": `<!doctype html><script type="module" src="/page.js"></script><div id="react" data-gateway="GATEWAY"></div>`,
+		"page.jsx":  fmt.Sprintf(guidePage, blockAfterHeading(t, "docs/live.md", "## Use React", "jsx")),
 	}
 	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -175,10 +222,10 @@ func TestIntegrationDashboardOfTheLiveGuide(t *testing.T) {
 	p.await("a request for a grant", `renewals > 0`)
 	responds(t, s.g.Backend("POST", "/live/access", `{"about":"queue","allow":["ana"]}`), 200, "")
 	p.run(`grant()`)
-	p.await("the stored update", textOf("waiting")+` === "12" && `+textOf("react")+` === "12 waiting"`)
+	p.await("the stored update", textOf("react")+` === "12 waiting"`)
 
 	responds(t, s.g.Backend("POST", "/live", `{"about":"queue","message":{"waiting":0}}`), 200, "")
-	p.await("the next update", textOf("waiting")+` === "0" && `+textOf("react")+` === "0 waiting"`)
+	p.await("the next update", textOf("react")+` === "0 waiting"`)
 
 	responds(t, s.g.Backend("POST", "/live/access", `{"about":"queue","deny":["ana"]}`), 200, "")
 	p.await("the denial", textOf("react")+` === "No access"`)

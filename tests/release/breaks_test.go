@@ -41,6 +41,12 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Set the preference `timezone` after removing a contact's zone"},
 	{release: "0.14.0", step: "Give the events of one group the same kind"},
 	{release: "0.14.0", step: "Respond with 422 where a custom channel's digest must fail"},
+	{release: "0.14.0", step: "Pass the status on from `renew`"},
+	{release: "0.14.0", step: "Send `viewers: false` to end a viewer"},
+	{release: "0.14.0", step: "Expect the end of a live update's `ttl`"},
+	{release: "0.14.0", step: "Reopen a viewer's event stream"},
+	{release: "0.14.0", step: "Add a listener if a live page must ack notifications"},
+	{release: "0.14.0", step: "Expect large integers as strings"},
 }
 
 // searchQueryField matches the field q of a page of the inbox: in responses, in OpenAPI and in the client's types.

@@ -29,6 +29,13 @@ herald.on('state', showConnection);
 herald.on('open', showConnection);
 showConnection();
 
+// Another user may have logged in on another tab.
+for (const event of ['focus', 'visibilitychange']) {
+  addEventListener(event, () => {
+    if (!document.hidden && herald.state === 'closed') herald.reconnect();
+  });
+}
+
 for (const userId of ['ana', 'bo']) {
   $(`login-${userId}`).onclick = async () => await send('POST', '/login', { userId }) && location.reload();
 }

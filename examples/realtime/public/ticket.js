@@ -1,6 +1,6 @@
 // A live ticket, as docs/live.md shows it.
-// @ts-expect-error nginx serves this file from the nodes.
-import { Herald } from '/herald/herald.js';
+// @ts-expect-error The app serves this file from the package.
+import { Herald } from '/client/herald.js';
 
 /** @type {(id: string) => any} */
 const $ = (id) => document.getElementById(id);
@@ -16,31 +16,39 @@ function show(ticket) {
   $('ticket').textContent = `${ticket.status}: ${ticket.title}`;
 }
 
-async function load() {
-  const response = await fetch('/tickets/17');
-  if (!response.ok) throw new Error(`Status ${response.status}`);
+/** @param {{ signal: AbortSignal }} request */
+async function load({ signal }) {
+  const response = await fetch('/tickets/17', { signal });
+  if (!response.ok) return response;
 
-  const { since, ticket } = await response.json();
+  const { granted, ticket } = await response.json();
   show(ticket);
-  return since;
+  if (!granted) throw new Error('No grant yet');
 }
 
 function hide() {
+  version = 0;
   $('ticket').textContent = 'This ticket is not available.';
   $('viewers').textContent = '';
 }
 
-herald.on('clear', hide);
-herald.live('ticket:17', ({ message, missed }) => {
-  if (message) show(message);
-  if (missed) load().catch(console.error);
-}, {
-  since: await load().catch(hide),
+const watch = () => herald.live('ticket:17', ({ message }) => message && show(message), {
   renew: load,
+  refetch: true,
   denied: hide,
   viewers: ({ users }) => {
     $('viewers').textContent = `Viewing: ${users.join(', ')}`;
   },
 });
+
+/** @type {(() => void) | undefined} */
+let stop = watch();
+
+herald.on('clear', () => {
+  stop?.();
+  stop = undefined;
+  hide();
+});
+herald.on('open', () => { stop ??= watch(); });
 
 export { herald };

@@ -5,19 +5,27 @@ await customElements.whenDefined('herald-inbox');
 const { herald } = /** @type {HeraldInbox} */ (document.querySelector('herald-inbox'));
 
 /**
- * Returns a function that runs the task, or runs it once more if it is already running.
- * @param {() => Promise<void>} task
+ * Returns a function that runs the task, or runs it once more if it is already running. It resolves to the last run's
+ * result, which has a `status` if the task has thrown.
+ * @param {() => Promise<unknown>} task
  */
 function coalesced(task) {
   let pending = 0;
-  let finished = Promise.resolve();
+  let finished = Promise.resolve(/** @type {unknown} */ (undefined));
 
   async function run() {
+    let result;
+
     while (pending) {
       const covered = pending;
-      await task().catch(console.warn);
+      result = await task().catch((error) => {
+        console.warn(error);
+        return { status: 503 };
+      });
       pending -= covered;
     }
+
+    return result;
   }
 
   return () => {
@@ -37,7 +45,7 @@ const showCounts = coalesced(async () => {
 
 const main = /** @type {HTMLElement} */ (document.querySelector('main'));
 
-/** Fetches this page again, which also renews the grant to watch it, and shows what has changed. */
+/** Fetches this page again, which also renews the grant to watch it, and shows what has changed. It throws without a grant. */
 async function fetchPage() {
   const response = await fetch(location.pathname);
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
@@ -52,6 +60,9 @@ async function fetchPage() {
     if (part.querySelector('details[open]')) continue; // the user is editing a comment
     if (fresh && !fresh.isEqualNode(part)) part.replaceWith(fresh);
   }
+
+  const watch = JSON.parse(page.querySelector('main')?.dataset.watch || '{}');
+  if (watch.since === undefined && (response.ok || response.status > 404)) throw new Error(`No grant, status ${response.status}`);
 }
 
 const refresh = coalesced(fetchPage);
