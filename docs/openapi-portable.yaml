@@ -1901,8 +1901,9 @@ paths:
                 ttl:
                   description: |
                     How long Herald keeps the update, in seconds or as a
-                    [duration](#section/Data-formats/Durations). The default is an hour, and the
-                    maximum is 30 days. Pages get no frame when it ends.
+                    [duration](#section/Data-formats/Durations). The maximum is 30 days. When it
+                    ends, open pages get `seq` 0. Without it, the update lasts an hour, and while it
+                    is watched, and at least 25 minutes afterwards.
                   type: [string, 'null']
                   x-omitempty: true
             examples:
@@ -2058,7 +2059,8 @@ paths:
                 viewers:
                   description: |
                     Set this to `true` to list the allowed users as viewers while they watch, and to
-                    show them the other viewers. A user's latest grant decides this.
+                    show them the other viewers. `false` ends that. If you leave it out, a grant
+                    that is still running keeps its value.
                   type: [boolean, 'null']
                   x-omitempty: true
             examples:
@@ -10944,6 +10946,14 @@ components:
           type: integer
           format: int64
           description: In the answer to a `watch`, the milliseconds until the grant ends.
+        viewers:
+          const: false
+          description: In the answer to a `watch`, present if the grant has no `viewers`.
+          type: boolean
+        missed:
+          const: true
+          description: Present if an update may have come and expired before this one, whose `prev` is 0.
+          type: boolean
         denied:
           const: true
           description: Present if the user has no access. The watch has then ended.
@@ -10954,7 +10964,8 @@ components:
           description: With `denied`, the milliseconds for which Herald still refuses new grants.
     ViewersFrame:
       description: |
-        The viewers of a live resource. Only users whose grant has `viewers` get this frame.
+        The viewers of a live resource. Only users whose grant has `viewers` get this frame. If the
+        grant loses that, they get an empty list.
       type: object
       required: [type, about, count, users]
       properties:

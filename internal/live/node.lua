@@ -8,7 +8,8 @@
 local DEATH = '!death' -- its score is minus the time
 
 local key, node, length = KEYS[1], ARGV[1], tonumber(ARGV[2])
-local died = redis.call('ZREVRANGEBYSCORE', key, int(now), '0', 'WITHSCORES', 'LIMIT', 0, 1)[2]
+local ended = redis.call('ZRANGEBYSCORE', key, '0', int(now), 'WITHSCORES')
+local died = ended[#ended]
 
 redis.call('ZREM', key, node) -- a deletion comes first, for a full Redis
 

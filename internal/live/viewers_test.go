@@ -205,7 +205,8 @@ func TestIntegrationIdleViewersCostAlmostNothing(t *testing.T) {
 	commands := 0
 	stats := regexp.MustCompile(`cmdstat_(\S+):calls=(\d+)`).FindAllStringSubmatch(rdb.Info(t.Context(), "commandstats").Val(), -1)
 	for _, stat := range stats {
-		if calls, _ := strconv.Atoi(stat[2]); stat[1] != "zrange" { // the test's own, and two of a read's fifteen
+		calls, _ := strconv.Atoi(stat[2])
+		if stat[1] != "zrange" { // the test's own, and two of a read's fifteen
 			commands += calls
 		}
 	}

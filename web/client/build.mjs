@@ -99,6 +99,8 @@ const internalToClient = [
   'region', 'run', 'second', 'sent', 'spelled', 'stop', 'stored', 'stream', 'take', 'update', 'usual', 'via', 'viewing', 'writing',
   'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
   'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'shownUser', 'socket', 'supply', 'sync',
+  'advance', 'asked', 'askedAt', 'attempts', 'blank', 'dueAt', 'grantEnd', 'holdBack', 'inBackground', 'notBefore', 'refetches', 'renewable', 'renewAt',
+  'retryAt', 'showLife', 'stale', 'wish',
   'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 

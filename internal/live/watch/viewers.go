@@ -68,7 +68,8 @@ func (d *Dispatcher) learnViewers(r *resource, snapshot live.Snapshot) {
 	head, fields := live.ThingOf(r.tag).FrameHead("viewers"), object[1:]
 	list.frames = &hub.Frames{List: []notify.Frame{{Event: "viewers", JSON: fmt.Sprintf("%s,%s", head, fields)}}}
 	list.pollFrames = &hub.Frames{List: []notify.Frame{{Event: "viewers", JSON: fmt.Sprintf(`%s,"digest":%d,%s`, head, digest, fields)}}}
-	list.digest, list.epoch, list.count = digest, snapshot.Epoch, snapshot.Viewers.Count
+	list.digest, list.epoch = digest, snapshot.Epoch
+	list.count = snapshot.Viewers.Count
 	r.wakeBy(d.now)
 }
 
