@@ -52,6 +52,9 @@ windows: ## check the gateway's types for Windows, as `make lint` does
 race: deps ## all tests of whole gateways with the race detector; `.ci/run race` has some
 	scripts/gotest.sh "-count=1 -race -p 1 ./internal/app ./internal/publishing/broadcast ./tests/model ./tests/e2e ./tests/chaos ./tests/deploy ./loadtest"
 
+installing: deps ## build a release and the image's files, and install each product as docs/install.md says
+	scripts/suite.sh installing
+
 chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster
 	scripts/chaos.sh $(SCENARIOS)
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# suite.sh quick|flakes|test|race|releases|integration: the tests of `make quick`, `make flakes` and the stages
+# suite.sh quick|flakes|installing|test|race|releases|integration: the tests of those targets of make, and of the stages
 # of .ci/run. `suite.sh compile` builds what the stages race and releases need.
 #
 # `make test` tells a newcomer that the whole product works. Of the end-to-end tests it has only the tour below,
@@ -9,8 +9,8 @@
 #	…_Race            has concurrent requests or several nodes, so it also runs with the race detector
 #	…ARelease…        in tests/box and tests/chaos, builds a release
 #
-# Packages run with and without the race detector, and their slow tests only with it. Whole gateways run without
-# it, as users run them; `make race` runs all with it. Only the Makefile's long targets check limits on real
+# Packages run without the race detector, and those that start goroutines also with it. Their slow tests run only with
+# it. Whole gateways run without it, as users run them; `make race` runs all with it. Only the Makefile's long targets check limits on real
 # time, and Web Push in a real Firefox.
 #
 # A plain `go test ./...` runs the end-to-end tests named TestIntegration… only with -run or a longer
@@ -25,6 +25,12 @@ packages=$(echo "$packages" | grep -Ev '^herald/(tests|loadtest|scripts|web|inte
 gateways='herald/internal/app herald/internal/publishing/broadcast'
 # shellcheck disable=SC2086 # lists of words
 parts=$(printf '%s\n' $packages | grep -vxF "$(printf '%s\n' $gateways)" | xargs)
+# Of the other packages, the race detector gets those that start goroutines or have slow tests.
+for package in $parts; do
+	if grep -qE '(^|\s)go (func|[a-zA-Z.]+\()|\.Go\(|AfterFunc|apptest\.|^func TestIntegration' "${package#herald/}"/*.go; then
+		concurrent="${concurrent:-} $package"
+	fi
+done
 # -count=1: results depend on programs that the test cache does not see. -vet=off: the linters run it.
 plain='-count=1 -vet=off'
 race='-count=1 -vet=off -p 3 -race'
@@ -32,11 +38,15 @@ race='-count=1 -vet=off -p 3 -race'
 sequential='Luacheck|LongTextsFillTheSizeLimit|GmailClipsNoDigest|.*KeepsImportant.*AndEveryKind|Expiries'
 sequential="$sequential|ImportThatAutoWouldTrimNamesTheMaxmemory|SelectionsFollowTheModel|RecallingOneEventOfAGroup"
 sequential="$sequential|SearchContinuesAfterItsBound|OnlyCountsMakesTheSameChanges|ARemovalTellsTheCountsThatAreLeft"
+sequential="$sequential|ModelOfRecallsByRefAndID|TrimmedGroupsLeaveNothingBehindAMention|CountersChangeNoResult"
+sequential="$sequential|NoMessageNeedsTheManualOfALibrary"
 # Under the race detector, sync.Pool drops what it is given, so allocations say nothing.
 sequential="$sequential|CostliestBodiesAllocateUnder64MB"
 # The documented commands, two nodes, and one pass through the main features in a browser.
 tour='CommandsOfTheDocuments|TwoNodesDeliverEverythingOnceInOrderByteForByte_Race|DemoInABrowser|ScenesOfTheDemo'
 tour="$tour|InboxShowsWhatArrives|PreferencesPanel|PushInABrowser|TeamAppShowsItsEmail"
+# Like tests/install, this compiles the whole gateway once more, as for production.
+optimized='ImageRunsAlone'
 # The other packages take long to compile, and -short skips nearly all of their tests.
 quick="$packages ./internal/testing/rules"
 short='-test.short -test.skip=^TestIntegration'
@@ -63,7 +73,7 @@ flakes)
 	;;
 compile)
 	# shellcheck disable=SC2086
-	CGO_ENABLED=1 go list -race -export -test -deps $packages ./loadtest/... \
+	CGO_ENABLED=1 go list -race -export -test -deps $concurrent $gateways ./loadtest/... \
 		./tests/attack ./tests/chaos ./tests/deploy ./tests/e2e ./tests/model ./tests/sdk >/dev/null
 	# Last, because by then an integration test has compiled the last release.
 	go test -count=1 -vet=off -run '^TestReleasesBuild$' ./tests/release
@@ -75,9 +85,12 @@ test)
 	;;
 race)
 	scripts/gotest.sh \
-		"$race -skip ^Test($sequential)$ ./tests/attack $parts $(go list ./loadtest/... | grep -vx herald/loadtest | xargs)" \
+		"$race -skip ^Test($sequential)$ ./tests/attack $concurrent $(go list ./loadtest/... | grep -vx herald/loadtest | xargs)" \
 		"$race -run ^TestIntegration|_Race$ ./tests/chaos" \
 		"$race -run _Race$ $gateways ./tests/model ./tests/e2e ./tests/deploy ./tests/sdk ./loadtest"
+	;;
+installing)
+	scripts/gotest.sh "$plain ./tests/install" "$plain -run ^Test($optimized)$ ./tests/deploy"
 	;;
 releases)
 	scripts/gotest.sh \
@@ -85,15 +98,15 @@ releases)
 		"$plain -p 2 -run ARelease ./tests/box ./tests/chaos"
 	;;
 integration)
-	others="./loadtest ./tests/year ./tests/box ./tests/messaging ./tests/waiting ./tests/isolation ./tests/live ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./tests/install ./scripts"
+	others="./loadtest ./tests/year ./tests/box ./tests/messaging ./tests/waiting ./tests/isolation ./tests/live ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./scripts"
 
 	TIMEOUT=${TIMEOUT:-60m} scripts/gotest.sh \
-		"$plain -p 3 -skip ^Test($tour)$|ARelease([^d]|$) ./tests/e2e ./tests/simulation ./tests/model/site $others" \
+		"$plain -p 3 -skip ^Test($tour|$optimized)$|ARelease([^d]|$) ./tests/e2e ./tests/simulation ./tests/model/site $others" \
 		"$plain -p 3 -run ^TestIntegration ./tests/sdk ./web $gateways" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"
 	REDIS_SERVER=valkey-server scripts/gotest.sh "$plain -p 2 -run ^TestModel$|AudiencesFollowTheModel ./internal/inbox ./tests/model"
 	;;
-*) echo "usage: $0 quick|flakes|test|race|releases|integration|compile" >&2 && exit 2 ;;
+*) echo "usage: $0 quick|flakes|installing|test|race|releases|integration|compile" >&2 && exit 2 ;;
 esac

@@ -22,6 +22,7 @@ jobs:
         with: {init-shell: none}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make race
+      - run: make installing
       - run: make chart
       - if: failure()
         uses: actions/upload-artifact@v7

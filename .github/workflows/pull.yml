@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, integration, lint, race, releases]
+        stage: [test, integration, race, lint, releases]
     runs-on: ubuntu-latest
     # Debian, because scripts/deps.sh installs with apt-get; as root, because a test uses chroot.
     container:

@@ -57,7 +57,8 @@ func TestMain(m *testing.M) { gatewaytest.Main(m) }
 
 func TestLivesFollowTheDeliveryRules(t *testing.T) { simulateSeeds(t, *seedsFlag) }
 
-func TestIntegrationMoreLivesFollowTheDeliveryRules(t *testing.T) { simulateSeeds(t, "6-60") }
+// `make simulate` plays 200, and each night 200 new ones.
+func TestIntegrationMoreLivesFollowTheDeliveryRules(t *testing.T) { simulateSeeds(t, "6-20") }
 
 func simulateSeeds(t *testing.T, list string) {
 	if testing.Short() {
