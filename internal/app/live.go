@@ -22,7 +22,10 @@ func liveResources(g *Gateway) module.Module {
 		Admit: func(userID string) bool { return g.server.AllowRequest(userID) },
 		Lossy: redisx.Clustered(g.shared),
 	})
-	g.add(module.Module{Run: g.watches.Run, DataLost: func() { g.watches.Missed(nil) }})
+	g.add(module.Module{Run: g.watches.Run, DataLost: func() {
+		g.watches.Missed(nil)
+		g.live.DoubtViewers()
+	}})
 
 	return api.Live(g.live, g.watches, g.things)
 }

@@ -73,7 +73,7 @@ func New(rdb redisx.Commands, o Options) *Store {
 	s := &Store{rdb: rdb, o: o}
 	s.ledger = ledger{store: s, pending: map[int64]int64{}, work: make(chan struct{}, 1)}
 	s.lease.current.Store(&renewal{})
-	s.lease.rename()
+	s.DoubtViewers() // which names the first lease
 	s.batches = redisx.Group[*Update]{
 		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size,
 		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,

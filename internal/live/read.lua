@@ -10,7 +10,7 @@
 
 local MAX_LISTED = 100
 local MAX_REMOVED = 1000
-local MIN_EXTENSION_MS = 300000
+local MIN_EXTENSION_MS = 150000 -- with the rounding of the expiry, a read leaves at least 55 minutes
 
 local ids, members = usersFrom(7)
 local epoch, scores = scoresOf(members)

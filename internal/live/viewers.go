@@ -12,8 +12,8 @@ import (
 )
 
 // A viewer has one lease for each resource, whichever nodes their pages are on. It is long, so an idle viewer costs
-// almost nothing. Nobody removes a lease. When it is in doubt, it is shortened, and every node that still has the viewer
-// renews it before it ends. So a reload or a second tab cannot make a viewer flicker.
+// almost nothing. Only a change of the grant removes a lease. When it is in doubt, it is shortened, and every node that
+// still has the viewer renews it before it ends. So a reload or a second tab cannot make a viewer flicker.
 //
 // A lease is in doubt if its viewer has left a node, or if it began before some node died. To make its death known, a
 // node that has viewers holds one short lease of its own.
@@ -37,7 +37,7 @@ const (
 	nodeLease  = 7 * time.Second
 )
 
-// Ability is what a node announces if it can do with long leases. The nodes of release 0.14.0 cut them short.
+// Ability is what a node announces if it supports long leases. The nodes of release 0.14.0 cut them short.
 const Ability = "live.leases"
 
 // Term says which leases a node writes. When it changes, the node must renew the leases of all its viewers.
@@ -49,9 +49,9 @@ type Term struct {
 // lease is this node's own lease.
 type lease struct {
 	current atomic.Pointer[renewal] // never nil
+	name    atomic.Value            // a string
 
 	renewing sync.Mutex
-	name     string    // guarded by renewing
 	held     bool      // guarded by renewing: the node has viewers
 	triedAt  time.Time // guarded by renewing
 }
@@ -103,7 +103,7 @@ func (s *Store) renewNodeLocked(ctx context.Context) {
 		length = nodeLease
 	}
 
-	call := redisx.Call{Keys: []string{nodesFamily.Key(s.o.Keys)}, Args: []any{l.name, length.Milliseconds()}}
+	call := redisx.Call{Keys: []string{nodesFamily.Key(s.o.Keys)}, Args: []any{l.name.Load(), length.Milliseconds()}}
 
 	death, err := s.run(ctx, nodeScript, call).Int64()
 	if err != nil {
@@ -114,29 +114,29 @@ func (s *Store) renewNodeLocked(ctx context.Context) {
 	l.current.Store(&renewal{Term{death, long}, began})
 }
 
-// Leave ends the leases of some users, by the tags of their resources, unless another node renews them. If that fails, it
-// lets this node's lease run out, which puts all leases in doubt.
-func (s *Store) Leave(ctx context.Context, users map[string][]string) {
+// DoubtViewers lets this node's lease run out, and takes a new one. Call it when Redis may have lost a Leave.
+func (s *Store) DoubtViewers() { s.lease.name.Store(random.Hex(12)) }
+
+// Leave ends the leases of some users, by the tags of their resources, unless another node renews them. It returns the tags
+// for which it has failed.
+func (s *Store) Leave(ctx context.Context, users map[string][]string) (failed []string) {
 	var calls []redisx.Call
+	var tags []string
+
 	for tag, userIDs := range users {
 		for some := range slices.Chunk(userIDs, MaxReadUsers) {
 			calls = append(calls, s.call(tag, some, (shortLease-LeaveDelay).Milliseconds()))
+			tags = append(tags, tag)
 		}
 	}
 
-	for some := range slices.Chunk(calls, scanCount) {
-		for _, cmd := range s.runEach(ctx, leaveScript, some) {
+	for first := 0; first < len(calls); first += scanCount {
+		for i, cmd := range s.runEach(ctx, leaveScript, calls[first:min(first+scanCount, len(calls))]) {
 			if cmd.Err() != nil {
-				s.lease.rename()
-				return
+				failed = append(failed, tags[first+i])
 			}
 		}
 	}
-}
 
-func (l *lease) rename() {
-	l.renewing.Lock()
-	defer l.renewing.Unlock()
-
-	l.name = random.Hex(12)
+	return slices.Compact(failed)
 }

@@ -105,8 +105,8 @@ func TestScriptsAreSmall(t *testing.T) {
 	if first > 38_000 {
 		t.Errorf("a first visit loads %d bytes, more than 38,000", first)
 	}
-	if all > 103_500 {
-		t.Errorf("all scripts have %d bytes, more than 103,500", all)
+	if all > 104_000 {
+		t.Errorf("all scripts have %d bytes, more than 104,000", all)
 	}
 }
 

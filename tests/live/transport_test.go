@@ -90,7 +90,10 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 		return false
 	}
 
-	expected := p.model.killed[gateway] || c.bye == overloaded || (p.model.erased[p.user] && c.bye == loggedOut)
+	// The last release takes an erasure for a logout, which also ends tokens without iat.
+	tokenEnded := gateway == p.deployment.old && p.model.erased[p.user]
+
+	expected := tokenEnded || p.model.killed[gateway] || c.bye == overloaded || (p.model.erased[p.user] && c.bye == loggedOut)
 	if !expected && (c.greeted || c.bye != 0 || errors.Is(err, errRejected)) {
 		p.model.violate("%s was disconnected with code %d: %v", p, c.bye, err)
 	}

@@ -167,6 +167,11 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 
 		w.client.signalIfSettled()
 	}
+
+	if r.overtaken {
+		r.overtaken = false
+		r.renewViewersBy(d.now)
+	}
 }
 
 func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {

@@ -47,9 +47,6 @@ func (d *Dispatcher) deliver(r *resource, messages []*update) {
 			d.deliverUpdates(r, messages[:count])
 		case live.AccessChanged:
 			d.changeAccess(r, first.Message)
-			r.renewViewersBy(d.now)
-		case live.ViewersChanged:
-			r.renewViewersBy(d.now)
 		}
 
 		messages = messages[count:]

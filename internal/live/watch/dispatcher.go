@@ -28,7 +28,7 @@ import (
 type Store interface {
 	Read(ctx context.Context, tag string, userIDs []string, have int64) (live.Snapshot, error)
 	Peek(ctx context.Context, tags []string) []live.Head
-	Leave(ctx context.Context, users map[string][]string)
+	Leave(ctx context.Context, users map[string][]string) (failed []string)
 	RenewNode(ctx context.Context, hasViewers bool)
 	Term() live.Term
 }
@@ -74,9 +74,10 @@ type Dispatcher struct {
 
 // received are the messages of one resource that Run has not handled yet.
 type received struct {
-	messages []*update
-	bytes    int
-	life     time.Duration // of the last update, if its ttl ends soon
+	messages       []*update
+	bytes          int
+	life           time.Duration // of the last update, if its ttl ends soon
+	viewersChanged bool
 }
 
 // maxReceivedBytes limits a received. Beyond it the oldest messages are dropped. That is safe for a denial too, because the
@@ -136,6 +137,10 @@ func (d *Dispatcher) round() {
 		if in.life > 0 {
 			r.checkBy(d.now + in.life)
 		}
+		if in.viewersChanged {
+			_, r.overtaken = d.pending[r]
+			r.renewViewersBy(d.now)
+		}
 	}
 
 	for _, task := range tasks {
@@ -189,6 +194,12 @@ func (in *received) add(message live.Message) {
 		in.life = time.Duration(ms) * time.Millisecond
 
 		return
+	case live.ViewersChanged:
+		in.viewersChanged = true
+
+		return
+	case live.AccessChanged:
+		in.viewersChanged = true
 	case live.Updated:
 		in.life = 0
 	}

@@ -38,12 +38,7 @@ func TestALostMessageIsNoticedWithinNinetySeconds(t *testing.T) {
 
 		for ; d.now < 90*time.Second; d.now += tickInterval {
 			d.peekAtQuiet()
-			d.background.Wait()
-
-			for _, task := range d.tasks {
-				task()
-			}
-			d.tasks = nil
+			finishTasks(d)
 		}
 
 		checked, renewed := r.checkAt <= 95, r.viewers.due <= 95*time.Second
@@ -62,4 +57,58 @@ func TestAQuietResourceIsReadEveryHalfHour(t *testing.T) {
 			t.Fatal(wait)
 		}
 	}
+}
+
+func TestAChangeOfViewersThatOvertakesTheFirstReadCausesAnother(t *testing.T) {
+	d := New(new(hub.Hub), nil, Options{})
+	r := &resource{watches: []*watch{{}}}
+	d.resources["tag"] = r
+	d.pending[r] = nil // as during a read
+
+	d.Receive("tag", "v 0 0 0 ")
+	d.round()
+	d.apply(r, nil, live.Snapshot{Viewers: &live.Viewers{Stable: time.Hour}}, nil)
+
+	if wait := r.viewers.due - d.now; wait > time.Second {
+		t.Errorf("the next read is in %v", wait)
+	}
+}
+
+// failingLeave is a Store whose first Leave fails.
+type failingLeave struct {
+	Store
+	calls int
+}
+
+func (f *failingLeave) Leave(context.Context, map[string][]string) []string {
+	f.calls++
+	if f.calls == 1 {
+		return []string{"tag"}
+	}
+
+	return nil
+}
+
+func TestAFailedLeaveIsRepeated(t *testing.T) {
+	store := &failingLeave{}
+	d := New(new(hub.Hub), store, Options{})
+	d.leases.departures = []departure{{tag: "tag", userID: "ana"}}
+
+	for ; d.now < time.Minute; d.now += tickInterval {
+		d.reportDepartures()
+		finishTasks(d)
+	}
+
+	if store.calls != 2 {
+		t.Errorf("%d calls, want 2", store.calls)
+	}
+}
+
+func finishTasks(d *Dispatcher) {
+	d.background.Wait()
+
+	for _, task := range d.tasks {
+		task()
+	}
+	d.tasks = nil
 }

@@ -8,7 +8,7 @@ import (
 	"herald/internal/live"
 )
 
-// This file keeps the leases of this node and its viewers true. internal/live/viewers.go explains them.
+// This file keeps the leases of this node and its viewers up to date. internal/live/viewers.go explains them.
 
 // leases is what the Dispatcher knows about them.
 type leases struct {
@@ -64,7 +64,7 @@ func (d *Dispatcher) keepLeases() {
 		}
 	}
 
-	// The node's lease must outlast the last departure, because it covers one that cannot be reported.
+	// The node's lease must outlast the last departure, in case the node dies before it is reported.
 	needed := l.lists > 0 || len(l.departures) > 0 || l.leaving > 0
 	if l.renewing || l.renewAt > d.now || (!needed && !l.held) {
 		return
@@ -115,7 +115,16 @@ func (d *Dispatcher) reportDepartures() {
 
 	l.leaving++
 	d.background.Go(func() { // Run waits for it
-		d.store.Leave(d.ctx, users)
-		d.do(func() { l.leaving-- })
+		failed := d.store.Leave(d.ctx, users)
+
+		d.do(func() {
+			l.leaving--
+
+			for _, tag := range failed {
+				for _, userID := range users[tag] {
+					l.departures = append(l.departures, departure{tag, userID, d.now})
+				}
+			}
+		})
 	})
 }

@@ -13,12 +13,13 @@ import (
 
 // resource is a live resource that is watched on this node.
 type resource struct {
-	tag     string
-	watches []*watch
-	viewers *viewerList   // nil until a watch is a viewer's
-	due     time.Duration // when tick must look at the watches
-	checkAt int32         // the second in which all watches are checked, unless an update comes first
-	failing bool          // its last read has failed
+	tag       string
+	watches   []*watch
+	viewers   *viewerList   // nil until a watch is a viewer's
+	due       time.Duration // when tick must look at the watches
+	checkAt   int32         // the second in which all watches are checked, unless an update comes first
+	failing   bool          // its last read has failed
+	overtaken bool          // its viewers have changed while a read may have been in flight
 }
 
 // client is a connection that has watches.

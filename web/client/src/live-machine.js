@@ -1,4 +1,4 @@
-// The state machine of one `live()` call. It has no clock, no dice and no I/O: live-watcher.js supplies the events, and
+// The state machine of one `live()` call. It has no clock, no randomness and no I/O: live-watcher.js supplies the events, and
 // carries out the effects.
 //
 //     asking      waits for the gateway's answer. Every doubt leads back here, such as a lost connection.
