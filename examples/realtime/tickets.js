@@ -20,8 +20,9 @@ app.get('/tickets/:id', async (req, res) => {
   const grant = await herald.changeLiveAccess({
     about: `ticket:${id}`, allow: [userId], viewers: true,
   }).catch(console.error);
+  if (grant?.refused.length) return res.sendStatus(429);
 
-  res.json({ granted: grant?.refused.length === 0, ticket: await db.loadTicket(id) });
+  res.json({ granted: Boolean(grant), ticket: await db.loadTicket(id) });
 });
 
 /** @param {() => Promise<unknown>} request */

@@ -140,9 +140,15 @@ func TestIntegrationTicketPageOnThreeNodes(t *testing.T) {
 	bo.run(`void fetch("/logout-everywhere", {method: "POST"})`)
 	says(bo, "ticket", "This ticket is not available.")
 
-	// The page watches again after a login in another tab.
-	logIn(strings.Replace(url, "127.0.0.1", "localhost", 1), "bo")
-	bo.run(`dispatchEvent(new Event("focus"))`)
+	// The page watches again after another user's login in another tab.
+	logIn(strings.Replace(url, "127.0.0.1", "localhost", 1), "ana")
+	says(bo, "status", "You are ana.")
+	says(bo, "ticket", "Waiting: Saved in the dark")
+
+	// The back/forward cache gets a page without the ticket.
+	bo.run(`dispatchEvent(new PageTransitionEvent("pagehide", {persisted: true})); window.cached = ` + textOf("ticket"))
+	bo.await("no ticket in the cache", `cached === "This ticket is not available."`)
+	bo.run(`dispatchEvent(new PageTransitionEvent("pageshow", {persisted: true}))`)
 	says(bo, "ticket", "Waiting: Saved in the dark")
 }
 

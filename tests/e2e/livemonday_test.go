@@ -19,12 +19,12 @@ const slowNetwork = `{
 		const response = await real(url, init);
 		if (init?.method === "POST" || /about=/.test(url)) return response;
 
-		const body = await response.json();
+		const body = await response.text();
 		window.loading++;
 		while (window.aiming) await pause(1);
 
 		pause(0).then(() => pause(50)).then(() => window.loading--); // after the list's own timer
-		return Object.assign(response, {json: async () => body});
+		return Object.assign(response, {text: async () => body, json: async () => JSON.parse(body)});
 	};
 }`
 

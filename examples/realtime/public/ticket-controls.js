@@ -29,22 +29,27 @@ herald.on('state', showConnection);
 herald.on('open', showConnection);
 showConnection();
 
-// Another user may have logged in on another tab.
-for (const event of ['focus', 'visibilitychange']) {
-  addEventListener(event, () => {
-    if (!document.hidden && herald.state === 'closed') herald.reconnect();
-  });
-}
+// After a login, the other tabs may belong to another user.
+const logins = new BroadcastChannel('logins');
+logins.onmessage = () => herald.reconnect();
 
 for (const userId of ['ana', 'bo']) {
-  $(`login-${userId}`).onclick = async () => await send('POST', '/login', { userId }) && location.reload();
+  $(`login-${userId}`).onclick = async () => {
+    if (!await send('POST', '/login', { userId })) return;
+
+    logins.postMessage(userId);
+    location.reload();
+  };
 }
 
 $('edit').onsubmit = async (/** @type {Event} */ event) => {
   event.preventDefault();
 
   const changes = { title: $('title').value, status: $('state').value };
-  if (await send('PUT', '/tickets/17', changes)) $('edit').reset();
+  if (!await send('PUT', '/tickets/17', changes)) return;
+
+  $('edit').reset();
+  $('notice').textContent = 'Saved.';
 };
 
 $('withdraw').onclick = async () => {

@@ -43,12 +43,17 @@ const watch = () => herald.live('ticket:17', ({ message }) => message && show(me
 
 /** @type {(() => void) | undefined} */
 let stop = watch();
+const resume = () => { stop ??= watch(); };
 
-herald.on('clear', () => {
+function leave() {
   stop?.();
   stop = undefined;
   hide();
-});
-herald.on('open', () => { stop ??= watch(); });
+}
+
+herald.on('clear', leave);
+herald.on('open', resume);
+addEventListener('pagehide', leave);
+addEventListener('pageshow', resume);
 
 export { herald };

@@ -300,7 +300,8 @@
  *   repeats a failed call with backoff, which grows to 30 seconds, or to five minutes after a denial. Pass `signal` to
  *   `fetch()`, so that a late response can't show data after a denial or a logout.
  * @property {boolean} [refetch] Set this if `renew` also fetches and shows your data. The client then calls it at the start
- *   too, unless you give `since`, and whenever your handler gets `missed`.
+ *   too, unless you give `since`, and whenever your handler gets `missed`. An update can overtake the response, so put a
+ *   version into both, and don't let the response undo a newer update.
  * @property {boolean} [background] Keeps watching while the tab is hidden, unless the browser freezes it.
  * @property {(error?: Error) => void} [denied] Called when the user has no access or isn't logged in, and again after
  *   each `renew` that hasn't helped. The client keeps trying while `renew` fails, and ten seconds after your backend has

@@ -26,9 +26,9 @@ export class LiveResources {
   watching(about, workspace) { return this.#watchers(this.#get(about, workspace)).length; }
 
   /** Returns the update's seq. With `lost`, no connection gets it. */
-  update(about, message, {workspace, lost} = {}) {
+  update(about, message, {workspace, lost, missed} = {}) {
     const resource = this.#get(about, workspace);
-    Object.assign(resource, {prev: resource.seq, seq: Math.max(resource.seq + 1, this.clock.now * 1000), message});
+    Object.assign(resource, {missed, prev: resource.seq, seq: Math.max(resource.seq + 1, this.clock.now * 1000), message});
     if (!lost) for (const connection of this.#watchers(resource)) connection.say(this.#frame(resource));
     return resource.seq;
   }
@@ -78,7 +78,7 @@ export class LiveResources {
     resource.watchers.clear();
   }
 
-  #frame({name, seq, prev, message}) { return {type: 'live', ...name, seq, prev, message}; }
+  #frame({name, seq, prev, message, missed}) { return {type: 'live', ...name, seq, prev, message, missed}; }
 
   #denial({name, refusedUntil}) { return {type: 'live', ...name, denied: true, retryIn: Math.max(refusedUntil - this.clock.now, 0) || undefined}; }
 

@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict';
 import {onEachTransport} from './live-browser.mjs';
 
-const ROUNDS = Number(process.env.LIVE_ROUNDS ?? 12);
+const ROUNDS = Number(process.env.LIVE_ROUNDS ?? 30);
 const GRANT = 60_000; // ms
+const LONG_GRANT = 600_000; // ms; a short one hides a lost fetch, because its renewal fetches too
+const LONGEST_FETCH = 60; // s from `missed` to fresh data, without faults
 const LONGEST_WAIT = 330_000; // ms: five minutes of backoff, and a renewal that times out
 
 /** An app's backend with one counter, which goes up by one with each update. */
@@ -13,10 +15,21 @@ class App {
   member = true;
   trouble; // returns the response to a renewal instead of a grant
   delay = 0; // ms that a response takes
+  ttl = GRANT;
+  grantEnd = 0;
+  lapses = 0; // renewals that came after the grant's end
 
   constructor(resources, about) { Object.assign(this, {resources, about}); }
 
   update(lost) { this.resources.update(this.about, ++this.version, {lost}); }
+
+  /** The stored update expires. Another comes and expires unseen, so the next has `prev` 0 and `missed`. */
+  async skip(pass) {
+    this.resources.expire(this.about);
+    await pass(1_000);
+    this.version++;
+    this.resources.update(this.about, ++this.version, {missed: true});
+  }
 
   withdraw() {
     this.member = false;
@@ -28,7 +41,11 @@ class App {
     if (this.trouble) return this.trouble();
     if (!this.member) return {status: 403};
 
-    return {status: this.resources.allow(this.about, {ttl: GRANT}) ? 200 : 503, version: this.version};
+    const {now} = this.resources.clock;
+    if (now > this.grantEnd) this.lapses++;
+    this.grantEnd = Math.max(this.grantEnd, now + this.ttl);
+
+    return {status: this.resources.allow(this.about, {ttl: this.ttl}) ? 200 : 503, version: this.version};
   }
 }
 
@@ -45,12 +62,13 @@ class Page {
   mayHaveEnded = false; // its app has refused it, or its user has logged out, since its last update
   renewals = 0;
   denials = 0;
+  owed; // set from `missed` until a fetch that began afterwards has succeeded
 
   constructor(tab, app, faults, style) {
     Object.assign(this, {tab, app, faults, style});
 
     tab.client.on('clear', ({loggedOut}) => {
-      this.shows = undefined;
+      this.shows = this.owed = undefined;
       this.loggedOut ||= loggedOut;
     });
     this.watch();
@@ -67,22 +85,25 @@ class Page {
       background,
       renew: ({signal}) => this.#renew(signal),
       denied: () => {
-        this.shows = undefined;
+        this.shows = this.owed = undefined;
         this.denials++;
       },
     });
   }
 
   #take({message, missed}) {
+    if (message === undefined) return;
+    if (missed && this.style.refetch) this.owed = {seconds: 0};
     if (!missed && message !== this.last + 1) this.faults.push(`${this} got ${message} after ${this.last}, without missed`);
 
+    if (missed) this.unbrokenSince = message;
     this.last = message;
     this.mayHaveEnded &&= this.pending > 0;
     if (!this.style.refetch || (!missed && this.shows === message - 1)) this.shows = message;
   }
 
   async #renew(signal) {
-    const {tab, app, style} = this;
+    const {tab, app, style, owed} = this;
     this.renewals++;
 
     const response = app.respond();
@@ -91,7 +112,10 @@ class Page {
     this.pending--;
     if (style.usesSignal) signal.throwIfAborted();
 
-    if (response.status === 200 && !this.loggedOut) this.shows = Math.max(this.shows ?? 0, response.version);
+    // It replays the messages that came during the fetch.
+    const replayed = response.version >= this.unbrokenSince ? this.last ?? 0 : 0;
+    if (response.status === 200 && !this.loggedOut) this.shows = Math.max(this.shows ?? 0, response.version, replayed);
+    if (response.status === 200 && !signal.aborted && this.owed === owed) this.owed = undefined;
     if (response.status === 403) this.mayHaveEnded = true;
     if (response.status === 403 && style.throws) throw Object.assign(new Error('forbidden'), response);
 
@@ -106,12 +130,14 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
   const faults = [];
   const tabs = [await connect(), await connect()];
   const apps = ['a', 'b', 'c'].map((about) => new App(resources, about));
+  apps[2].ttl = LONG_GRANT;
   const flip = () => random() < 0.5;
   let pages = [];
 
   const steps = [
     (app) => app.update(),
     (app) => [true, false].forEach((lost) => app.update(lost)),
+    (app) => app.skip(pass),
     (app) => app.withdraw(),
     (app) => { app.member = true; },
     (app) => { app.member = true; },
@@ -137,7 +163,12 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
     await pass(1_000);
 
     for (const tab of tabs) if (tab.client.state === 'closed') tab.client.reconnect();
-    await pass(LONGEST_WAIT);
+    for (let waited = 0; waited < LONGEST_WAIT; waited += 1_000) {
+      await pass(1_000);
+      for (const page of pages) {
+        if (page.owed && page.app.member && ++page.owed.seconds === LONGEST_FETCH) faults.push(`${page} has not fetched after missed`);
+      }
+    }
   };
 
   const judge = (when) => {
@@ -154,12 +185,41 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
     for (const page of pages) page.stop();
     for (const app of apps) app.update();
 
+    // Some pages open during an outage that outlasts their first grant.
+    const outage = random() < 0.3;
+    if (outage) {
+      gateway.status = 503;
+      gateway.close();
+      await pass(1_000);
+    }
+
     const style = () => ({refetch: flip(), background: flip(), usesSignal: flip(), throws: flip()});
     pages = tabs.flatMap((tab) => apps.map((app) => new Page(tab, app, faults, style())));
 
+    if (outage) {
+      await pass(2 * GRANT);
+      gateway.status = 0;
+    }
+
     for (let i = random.below(40); i >= 0; i--) {
-      random.one(steps)(random.one(apps), random.one(tabs));
+      await random.one(steps)(random.one(apps), random.one(tabs));
       await pass(1 + random.below(random.one([100, 3_000, 3_000, 30_000])));
+    }
+
+    // Sometimes an app is down for so long that the backoff of its denied pages has grown.
+    if (flip()) {
+      const app = Object.assign(random.one(apps), {trouble: random.one(TROUBLES)});
+      app.resources.deny(app.about);
+      await pass(LONGEST_WAIT);
+      app.update();
+    }
+
+    // Sometimes the last fault breaks the connection during the fetch that follows `missed`.
+    if (flip()) {
+      const app = Object.assign(apps[2], {delay: 4_000});
+      for (const lost of [true, false]) app.update(lost);
+      await pass(2_000);
+      gateway.close();
     }
 
     await endFaults();
@@ -167,6 +227,12 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
 
     // Without faults, a page renews its grant in time and not much more often, and one without access has given up.
     for (const page of pages) page.renewals = page.denials = 0;
+    for (const app of apps) app.lapses = 0;
+    gateway.close(); // a new connection must not make a page forget its grant
+    await pass(2 * GRANT);
+    for (const app of apps) if (app.lapses) faults.push(`the grant for ${app.about} ended before its renewal`);
+
+    for (const page of pages) page.renewals = 0;
     for (const tab of tabs) tab.show(flip());
     await pass(2 * GRANT);
 
