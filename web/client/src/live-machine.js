@@ -62,12 +62,13 @@ export const backoff = (attempts, random = Math.random(), most = RETRY_MAX) => M
  * @param {import('./types.js').LiveOptions} options
  * @returns {State}
  */
-export function initial({since, 'renew': renew, refetch}) {
-  const refetches = Boolean(renew && refetch);
+export function initial(options) {
+  const renewable = Boolean(options['renew']);
+  const refetches = renewable && Boolean(options.refetch);
 
   return {
-    renewable: Boolean(renew), refetches, phase: 'asking', network: 'offline', seq: Number(since), blank: false,
-    stale: refetches && since === undefined, grantEnd: 0, renewAt: Infinity, notBefore: 0, attempts: 0,
+    renewable, refetches, phase: 'asking', network: 'offline', seq: Number(options.since), blank: false,
+    stale: refetches && options.since === undefined, grantEnd: 0, renewAt: Infinity, notBefore: 0, attempts: 0,
   };
 }
 
