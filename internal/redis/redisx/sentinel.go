@@ -50,8 +50,8 @@ type answer struct {
 
 	failingOver     bool // it is replacing addr
 	unreachable     bool // addr has not replied to its pings for helloPeriod
-	replicas        int  // that it knows, also those that are down
-	otherSentinels  int  // that it knows, also those that are down
+	replicas        int  // the replicas that it knows, also those that are down
+	otherSentinels  int  // the Sentinels that it knows, also those that are down
 	unequalReplicas int  // see SentinelReports.unequalReplicas
 }
 
