@@ -114,7 +114,7 @@ class Page {
 
     // It replays the messages that came during the fetch.
     const replayed = response.version >= this.unbrokenSince ? this.last ?? 0 : 0;
-    if (response.status === 200 && !this.loggedOut) this.shows = Math.max(this.shows ?? 0, response.version, replayed);
+    if (response.status === 200 && !this.loggedOut && (style.refetch || style.draws)) this.shows = Math.max(this.shows ?? 0, response.version, replayed);
     if (response.status === 200 && !signal.aborted && this.owed === owed) this.owed = undefined;
     if (response.status === 403) this.mayHaveEnded = true;
     if (response.status === 403 && style.throws) throw Object.assign(new Error('forbidden'), response);
@@ -193,7 +193,7 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
       await pass(1_000);
     }
 
-    const style = () => ({refetch: flip(), background: flip(), usesSignal: flip(), throws: flip()});
+    const style = () => ({refetch: flip(), background: flip(), usesSignal: flip(), throws: flip(), draws: flip()});
     pages = tabs.flatMap((tab) => apps.map((app) => new Page(tab, app, faults, style())));
 
     if (outage) {
@@ -212,6 +212,20 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
       app.resources.deny(app.about);
       await pass(LONGEST_WAIT);
       app.update();
+    }
+
+    // Sometimes a response is so slow that it arrives after a withdrawal has ended the watch.
+    if (random() < 0.3) {
+      const app = Object.assign(apps[0], {member: true, trouble: undefined, delay: 2 * GRANT});
+      await pass(GRANT);
+      app.delay = 0;
+      app.withdraw();
+    }
+
+    // Sometimes access returns without an update, so the page needs the message that it has had before.
+    if (flip()) {
+      await endFaults();
+      resources.deny(apps[1].about);
     }
 
     // Sometimes the last fault breaks the connection during the fetch that follows `missed`.
