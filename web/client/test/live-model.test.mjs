@@ -228,12 +228,13 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
       resources.deny(apps[1].about);
     }
 
-    // Sometimes the last fault breaks the connection during the fetch that follows `missed`.
+    // Sometimes the last fault breaks the connection during the fetch that follows `missed`, or makes that fetch fail.
     if (flip()) {
-      const app = Object.assign(apps[2], {delay: 4_000});
+      const fails = round % 2 === 1;
+      const app = Object.assign(apps[2], fails ? {trouble: TROUBLES[0], delay: 0} : {delay: 4_000});
       for (const lost of [true, false]) app.update(lost);
       await pass(2_000);
-      gateway.close();
+      if (!fails) gateway.close();
     }
 
     await endFaults();
