@@ -26,6 +26,7 @@ info:
     |---|---|
     | Your backend | An API key, in the header `Authorization: Bearer <secret>`. You can also send a JWT that names the route's scope. |
     | A browser or mobile app | The user's JWT, in the header `Authorization: Bearer <JWT>`, or the user's session cookie. |
+    | A visitor, who only watches public live resources | None. Add `?visitor` to `/ws`, `/events` or `/poll`. |
 
     In a JWT, write the scopes `support` and `sending` as `herald:support` and `herald:sending`. See
     [authentication](login.md) for how to set up keys and tokens.
@@ -104,7 +105,7 @@ info:
     |---|---|
     | Sending a notification to users | One for each recipient. This includes a retry with the same idempotency key, and a request that gets a 409, a 422 or a 429 `backlog_full`. |
     | Sending a broadcast | One. |
-    | A live update or grant | One for the update, or for each user in `allow`. They count toward `HERALD_LIVE_LIMIT`, apart from notifications. A denial costs nothing. |
+    | A live update, append or grant | One for the update, one for an append with any number of messages, or one for each user in `allow`. They count toward `HERALD_LIVE_LIMIT` (`300000/1m` by default), apart from notifications. A denial costs nothing. |
     | A request to send that is invalid or gets a 429 `rate_limited` | Nothing. |
     | A user lists their inbox, polls or resumes a stream | One extra for every 64 KiB that Herald reads. Each notification counts as its size plus 1 KiB. |
     | `POST /inbox/state` | One extra for every 16 IDs. |
@@ -187,7 +188,8 @@ tags:
   - name: Live resources
     description: |
       Send [live updates](live.md) of a resource, such as a ticket or a dashboard, to the pages that
-      are watching it, and decide who may watch. These routes need the scope `live`.
+      are watching it, append messages to it, and decide who may watch. These routes need the scope
+      `live`.
   - name: Contacts
     description: |
       A contact is a user's email address, language and time zone. Herald needs it to
@@ -219,7 +221,8 @@ tags:
   - name: Streams
     description: |
       Receive the logged-in user's notifications as they arrive. All three routes deliver the same
-      JSON messages, called *frames*. The [protocol](protocol.md) explains how to use them.
+      JSON messages, called *frames*. The [protocol](protocol.md) explains how to use them. With
+      `visitor`, a page without a user can watch public live resources.
   - name: Inbox
     description: |
       List, count and mark the logged-in user's stored notifications. You need these routes only if
@@ -1864,14 +1867,23 @@ paths:
     post:
       operationId: updateLive
       tags: [Live resources]
-      summary: Publish a live update
+      summary: Publish or append a live update
       description: |
-        Stores a resource's newest update, and sends it to the pages that are watching the resource.
-        An update is not a notification: it has no history, badge, toast or fallback, and no
-        preference applies to it.
+        Changes a resource's list of messages, and sends the change to the pages that are watching
+        the resource. An update is not a notification: it has no badge, toast or fallback, and no
+        preference applies to it. Send exactly one of these fields:
 
-        If the outcome of a request is unknown, repeat it only if it has a `version`. Otherwise the
-        retry could replace a newer update.
+        | Field | Effect | Safe to repeat |
+        |---|---|---|
+        | `message` | Replaces the whole list. | With a `version`. Otherwise the retry could replace a newer update. |
+        | `append` | Adds messages to the end of the list, under one `seq`. | With an `id`. Otherwise the retry could add them twice. |
+
+        Appends are stored in the order in which they arrive, so wait for one response before you
+        send the next part of a stream. A list keeps its newest 512 KiB, in which each request
+        counts as its JSON plus 100 bytes.
+
+        A node from before appends existed rejects `append` with a 400, so start appending only
+        after you have [upgraded](upgrades.md) all nodes.
       security:
         - apiKey: [live]
         - jwt: [live]
@@ -1881,18 +1893,35 @@ paths:
           application/json:
             schema:
               type: object
-              required: [about, message]
+              required: [about]
               additionalProperties: false
               properties:
                 about: {$ref: '#/components/schemas/LiveAbout'}
                 workspace: {$ref: '#/components/schemas/LiveWorkspace', x-omitempty: true}
                 message: {$ref: '#/components/schemas/LiveMessage'}
+                append:
+                  description: |
+                    The messages to add. Each can be any JSON value, and the array can have up to
+                    64 KiB. An append keeps the stored version.
+                  type: [array, 'null']
+                  minItems: 1
+                  items: {$ref: '#/components/schemas/LiveMessage'}
+                  x-omitempty: true
+                id:
+                  description: |
+                    Your own ID for this append, of up to 128 bytes. If one of the resource's last
+                    1,000 appends had it, Herald adds nothing. IDs outlast a plain update by at
+                    least a minute, but not a deletion. You can't combine this with `message`.
+                  type: [string, 'null']
+                  minLength: 1
+                  maxLength: 128
+                  x-omitempty: true
                 version:
                   description: |
                     Your own number for this update, such as a row's version. Herald drops the
                     update unless this is higher than the stored version, which it forgets when the
                     stored update expires. An update without a version always wins, and keeps the
-                    stored version.
+                    stored version. You can't combine this with `append`.
                   type: [integer, 'null']
                   format: int64
                   minimum: 0
@@ -1904,14 +1933,20 @@ paths:
                     [duration](#section/Data-formats/Durations). The maximum is 30 days. When it
                     ends, open pages get `seq` 0. Without it, the update lasts an hour, and while it
                     is watched, and at least 25 minutes afterwards.
+
+                    An append's `ttl` applies to the whole list. An append without one never
+                    shortens the list's life.
                   type: [string, 'null']
                   x-omitempty: true
             examples:
               example:
                 value: {about: 'ticket:17', message: {status: closed}}
+              append:
+                summary: Append to the list
+                value: {about: 'thread:17', append: [{text: Thanks!}], id: 'comment:9'}
       responses:
         '200':
-          description: The update is stored, unless it is `stale`.
+          description: The update is stored, unless it is `stale` or a `duplicate`.
           content:
             application/json:
               schema:
@@ -1926,10 +1961,19 @@ paths:
                       Present if the update was dropped, because its `version` wasn't higher than
                       the stored one. `seq` is then that of the stored update.
                     type: boolean
+                  duplicate:
+                    const: true
+                    description: |
+                      Present if nothing was added, because an earlier append had this `id`. `seq`
+                      is then the resource's current one.
+                    type: boolean
                   warnings: {$ref: '#/components/schemas/Warnings'}
               examples:
                 example:
                   value: {ok: true, seq: 1764000000017123}
+                append:
+                  summary: After an append
+                  value: {ok: true, seq: 1764000000017124}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/InsufficientScope'}
@@ -1941,8 +1985,10 @@ paths:
     get:
       operationId: getLive
       tags: [Live resources]
-      summary: Get a resource's update and viewers
-      description: Returns a resource's stored update, and the users who are viewing the resource.
+      summary: Get a resource's messages and viewers
+      description: |
+        Returns a resource's stored update or its list of messages, and the users who are viewing
+        the resource.
       security:
         - apiKey: [live]
         - jwt: [live]
@@ -1961,7 +2007,18 @@ paths:
                   seq: {$ref: '#/components/schemas/LiveSeq'}
                   message:
                     $ref: '#/components/schemas/LiveMessage'
-                    description: The stored update's message. It is absent if nothing is stored.
+                    description: |
+                      The stored update's message. It is absent if nothing is stored, or if the list
+                      has appends.
+                  messages:
+                    description: |
+                      The whole list, oldest first. It replaces `message` once the list has appends.
+                    type: array
+                    items: {$ref: '#/components/schemas/LiveMessage'}
+                  trimmed:
+                    const: true
+                    description: Present if the list has lost its beginning.
+                    type: boolean
                   viewers:
                     description: Who is watching, among the users whose grant has `viewers`.
                     type: object
@@ -1982,8 +2039,10 @@ paths:
       tags: [Live resources]
       summary: Delete a live resource
       description: |
-        Removes a resource's update, and denies all users. For ten seconds, Herald also refuses new
-        grants for the resource. If you get a 503, retry.
+        Removes a resource's messages, and denies all users. For ten seconds, Herald also refuses
+        new grants for the resource. If you get a 503, retry.
+
+        A public resource only becomes empty, and its pages keep watching.
       security:
         - apiKey: [live]
         - jwt: [live]
@@ -2017,6 +2076,9 @@ paths:
         A request with only `deny` is safe to repeat, and is never rejected for a rate limit or a
         full Redis. If a request with both lists gets a 429 or 503, its denial may have taken
         effect. To be sure, send the denial alone.
+
+        A resource that `HERALD_LIVE_PUBLIC` lists needs no grant. A grant or denial of it still
+        succeeds, but nobody is denied it.
       security:
         - apiKey: [live]
         - jwt: [live]
@@ -4705,9 +4767,11 @@ paths:
         - tokenInUrl: []
         - ticketInUrl: []
         - subprotocol: []
+        - {}
       parameters:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Quiet'
+        - $ref: '#/components/parameters/Visitor'
       responses:
         '101':
           description: The WebSocket is open.
@@ -4746,7 +4810,7 @@ paths:
                     detail: the WebSocket handshake is not valid (RFC 6455, 4.2.1)
                     error: bad_handshake
         '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/ForeignOrigin'}
+        '403': {$ref: '#/components/responses/StreamForbidden'}
         '426':
           description: All checks have passed, and only the `Upgrade` header is missing.
           headers:
@@ -4796,15 +4860,49 @@ paths:
           error code.
         - The gateway may send it before checking the credentials, so it doesn't tell you whether
           they are valid.
+
+        **Raw streams**
+
+        With `raw`, the stream has the text of one live resource instead of frames, for a plain
+        `EventSource` or htmx:
+
+        - Each update or append becomes an unnamed event, with its string messages joined. Every
+          line break starts a `data` line.
+        - The event's `id` is the `seq`, from which `Last-Event-ID` or `since` resumes.
+        - An event named `replace` precedes whatever replaces the list. An expiry, deletion or
+          denial replaces it with empty text.
+        - A new page gets no event for an empty resource.
       security:
         - jwt: []
         - session: []
         - tokenInUrl: []
         - ticketInUrl: []
+        - {}
       parameters:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Quiet'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/Visitor'
+        - name: watch
+          in: query
+          description: |
+            A live resource to watch, whose name has at most 255 bytes. Repeat the parameter for up
+            to 200 resources. Each is answered like a `watch` frame.
+          schema:
+            type: array
+            maxItems: 200
+            items: {type: string, minLength: 1}
+        - name: workspace
+          in: query
+          description: The workspace of all resources in `watch`. Such resources are never public.
+          schema: {type: string, minLength: 1}
+        - name: raw
+          in: query
+          allowEmptyValue: true
+          description: |
+            Sends only the text of one resource, as described above. It needs no value, and exactly
+            one `watch`. Otherwise the request gets a 400.
+          schema: {type: string}
       responses:
         '200':
           description: The event stream. It lasts until the connection closes.
@@ -4837,7 +4935,7 @@ paths:
           description: The session was revoked while the client was connecting.
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/ForeignOrigin'}
+        '403': {$ref: '#/components/responses/StreamForbidden'}
         '429': {$ref: '#/components/responses/RateLimited'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
@@ -4856,10 +4954,12 @@ paths:
         - session: []
         - tokenInUrl: []
         - ticketInUrl: []
+        - {}
       parameters:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Quiet'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/Visitor'
       requestBody:
         required: true
         content:
@@ -4891,7 +4991,7 @@ paths:
           description: The session was revoked while the client was connecting.
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/ForeignOrigin'}
+        '403': {$ref: '#/components/responses/StreamForbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -4916,6 +5016,7 @@ paths:
         - session: []
         - tokenInUrl: []
         - ticketInUrl: []
+        - {}
       parameters:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Quiet'
@@ -4929,6 +5030,7 @@ paths:
           examples:
             nothing: {value: 1, summary: Wait for up to a second}
             begin: {value: 0, summary: Respond at once}
+        - $ref: '#/components/parameters/Visitor'
       responses:
         '200':
           description: The first frames that arrived.
@@ -4997,7 +5099,7 @@ paths:
           description: No frame arrived before `wait` ended.
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/ForeignOrigin'}
+        '403': {$ref: '#/components/responses/StreamForbidden'}
         '429': {$ref: '#/components/responses/RateLimited'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/OtherError'}
@@ -5009,11 +5111,15 @@ paths:
         Works like `GET /poll`, and also
         [watches the live resources](protocol.md#watch-live-resources) in the body. Set `answered`
         for each resource whose state you already have, or the poll responds at once.
+
+        A response has at most about 256 KiB of `live` frames. To get the rest of a list, poll again
+        with the newest `seq` that you have.
       security:
         - jwt: []
         - session: []
         - tokenInUrl: []
         - ticketInUrl: []
+        - {}
       parameters:
         - name: since
           in: query
@@ -5025,6 +5131,7 @@ paths:
           in: query
           description: How long to wait for a frame, as for `GET /poll`.
           schema: {type: string, default: 25}
+        - $ref: '#/components/parameters/Visitor'
       requestBody:
         required: true
         content:
@@ -5062,7 +5169,7 @@ paths:
           description: No frame arrived before `wait` ended.
         '400': {$ref: '#/components/responses/BadBrowserRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/ForeignOrigin'}
+        '403': {$ref: '#/components/responses/StreamForbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/NotJSON'}
         '429': {$ref: '#/components/responses/RateLimited'}
@@ -7510,9 +7617,26 @@ components:
       name: about
       in: query
       required: true
-      description: The resource's name, such as `ticket:17`. It can have at most 128 bytes.
+      description: The resource's name, such as `ticket:17`. It can have at most 255 bytes.
       schema: {type: string, minLength: 1}
       example: 'ticket:404'
+    Visitor:
+      name: visitor
+      in: query
+      allowEmptyValue: true
+      description: |
+        Connects without a user, to watch the live resources that `HERALD_LIVE_PUBLIC` lists. It
+        needs no value. Herald then ignores credentials, and allows any origin. Missing credentials
+        alone never make a visitor.
+
+        A visitor gets no notifications, and can send only `watch`, `unwatch` and `ping` frames. A
+        private resource is `denied`. These limits cause a 429 or 503, after which you can retry:
+
+        - A node accepts visitors until it is four fifths full.
+        - Visitors have their own allowance of `HERALD_CONNECT_RATE`.
+        - An IP address, or an IPv6 /64, can have `HERALD_MAX_CONNECTIONS_PER_ADDRESS` visitors on a
+          node, and has one user's request limit.
+      schema: {type: string}
     MutedThing:
       name: about
       in: path
@@ -7988,6 +8112,17 @@ components:
                 status: 403
                 detail: an Origin header is required
                 error: origin_not_allowed
+    StreamForbidden:
+      x-summary: The origin isn't allowed, or a visitor asks for something that isn't public.
+      description: |
+        - `origin_not_allowed`: a user's request comes from a site that `HERALD_ALLOWED_ORIGINS`
+          doesn't list, or it uses a cookie and lacks the `Origin` header that it needs. The 403
+          of `GET /inbox` has the rules.
+        - `forbidden`: the request has `visitor`, but `HERALD_LIVE_PUBLIC` isn't set, or doesn't
+          cover a `watch` in the URL. `detail` then names that resource.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
     NotFound:
       description: "`not_found`: what you asked for doesn't exist, or no longer exists."
       content:
@@ -8127,7 +8262,7 @@ components:
         | The body of a user's request to any other route | 64 KiB |
         | The body of a request without valid credentials | 64 KiB |
         | One message | 64 KiB |
-        | The message of a live update | 16 KiB |
+        | The `message` or `append` of a live update | 64 KiB |
         | The size of the messages multiplied by their recipients | 8 MiB |
       content:
         application/problem+json:
@@ -8229,8 +8364,8 @@ components:
       x-summary: The request is over a limit.
       description: |
         - `rate_limited`: the API key is over `HERALD_LIVE_LIMIT`.
-        - `backlog_full`: the resource is new, and live data already takes a tenth of Redis's
-          `maxmemory`.
+        - `backlog_full`: the resource is new or its list would grow, and live data already takes a
+          tenth of Redis's `maxmemory`.
       headers:
         Retry-After:
           description: |
@@ -10551,11 +10686,11 @@ components:
         warnings: {$ref: '#/components/schemas/Warnings'}
     LiveAbout:
       description: |
-        Your name for the resource, such as `ticket:17`. It can have at most 128 bytes, and an
+        Your name for the resource, such as `ticket:17`. It can have at most 255 bytes, and an
         integer is treated as a string of its digits.
       type: string
       minLength: 1
-      maxLength: 128
+      maxLength: 255
     LiveWorkspace:
       description: |
         The resource's workspace. The same name in another workspace, or in none, is another
@@ -10564,11 +10699,11 @@ components:
       minLength: 1
       maxLength: 128
     LiveMessage:
-      description: The content of a live update. It can be any JSON value of up to 16 KiB.
+      description: The content of a live update. It can be any JSON value of up to 64 KiB.
     LiveSeq:
       description: |
-        The number of the resource's stored update, or 0 while nothing is stored. Compare it only
-        for equality, because a failover of Redis can take it back.
+        The number of an update or append, or 0 while the resource has nothing stored. Compare it
+        only for equality, because a failover of Redis can take it back.
       type: integer
       format: int64
       minimum: 0
@@ -10589,7 +10724,7 @@ components:
         watch:
           description: The resources. Each is answered like a `watch` frame.
           type: array
-          maxItems: 50
+          maxItems: 200
           items:
             type: object
             required: [about]
@@ -10598,7 +10733,9 @@ components:
               workspace: {$ref: '#/components/schemas/LiveWorkspace', x-omitempty: true}
               seq:
                 $ref: '#/components/schemas/LiveSeq'
-                description: The `seq` of the update that the client has.
+                description: |
+                  The newest `seq` that the client has. It gets what follows, if the list has all of
+                  that, and otherwise the whole list.
               answered:
                 type: boolean
                 description: |
@@ -10617,12 +10754,19 @@ components:
       additionalProperties: true
     HelloFrame:
       description: |
-        The first frame of every connection. It has the current state of the user's inbox.
+        The first frame of every connection. It has the current state of the user's inbox. A visitor
+        has no inbox, so their frame has `visitor`, and no `userId` or `ticket`.
       type: object
-      required: [type, userId, connectionId, last, read, unread, unseen, ping]
+      required: [type, last, read, unread, unseen, ping]
       properties:
         type: {const: hello}
         userId: {$ref: '#/components/schemas/UserId'}
+        visitor:
+          const: true
+          description: |
+            Present if the connection is a visitor's. An older node ignores `?visitor`, so a visitor
+            must close a connection whose `hello` lacks this field.
+          type: boolean
         connectionId: {type: string, description: The ID of this connection.}
         last:
           $ref: '#/components/schemas/Id'
@@ -10649,7 +10793,9 @@ components:
         features:
           description: |
             What this node accepts from a client: `ack.after` and `ack.hidden` are optional fields
-            of an ack, and `live` means that the client can watch live resources.
+            of an ack, and `live` means that the client can watch live resources. `live.append`
+            means that the node has appends, and lets a connection watch 200 resources with names of
+            up to 255 bytes, instead of 50 with 128.
           type: array
           items: {type: string}
         ping: {type: integer, description: The number of seconds between the gateway's pings.}
@@ -10924,7 +11070,8 @@ components:
         muted: {type: boolean, description: Whether the resource is now muted.}
     LiveFrame:
       description: |
-        The answer to a `watch`, a later update of the resource, or the end of the user's access.
+        The answer to a `watch`, a later update or append, or the end of the user's access. An
+        answer that has a list takes one frame for each of the list's requests.
       type: object
       required: [type, about]
       properties:
@@ -10936,16 +11083,36 @@ components:
         seq: {$ref: '#/components/schemas/LiveSeq'}
         prev:
           $ref: '#/components/schemas/LiveSeq'
-          description: The `seq` of the update before this one, or 0.
+          description: The `seq` of the update or append before this one, or 0.
         message:
           $ref: '#/components/schemas/LiveMessage'
           description: |
-            The update's message. It is absent if nothing is stored, and may be absent if the client
-            has this `seq`.
+            The update's message, which replaces the list. It is absent in an append and if nothing
+            is stored, and may be absent if the client has this `seq`.
+        append:
+          type: array
+          minItems: 1
+          items: {$ref: '#/components/schemas/LiveMessage'}
+          description: The messages that one request has added to the list.
+        reset:
+          const: true
+          description: |
+            Present if this frame starts the whole list, unless that is one plain update. Collect
+            the frames up to `last`. A later `reset` or `message` starts over.
+          type: boolean
+        last:
+          $ref: '#/components/schemas/LiveSeq'
+          description: With `reset`, the newest `seq` of the list.
+        trimmed:
+          const: true
+          description: With `reset`, present if the list has lost its beginning.
+          type: boolean
         expiresIn:
           type: integer
           format: int64
-          description: In the answer to a `watch`, the milliseconds until the grant ends.
+          description: |
+            In the first frame of the answer to a `watch`, the milliseconds until the grant ends. It
+            is a day for a public resource without a grant.
         viewers:
           const: false
           description: In the answer to a `watch`, present if the grant has no `viewers`.
@@ -11020,8 +11187,8 @@ components:
         type: {const: pong}
     ErrorFrame:
       description: |
-        The reply to an invalid frame from the client, or to a `watch` beyond the limit of 50. It is
-        only sent on a WebSocket.
+        The reply to an invalid frame from the client, or to a `watch` beyond the limit of 200. It
+        is only sent on a WebSocket.
       type: object
       required: [type, error]
       properties:
