@@ -194,6 +194,31 @@ func ExampleClient_UpdateLive() {
 	}
 }
 
+func ExampleClient_AppendLive() {
+	_, err := herald.AppendLive(ctx, sdk.LiveAppend{
+		About:  "thread:17",
+		Append: []any{map[string]any{"text": "Fixed, thanks!"}},
+		ID:     "comment:9",
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ExampleClient_LiveWriter() {
+	writer := herald.LiveWriter(ctx, "answer:42", sdk.LiveWriterOptions{})
+
+	for _, chunk := range []string{"It ships ", "on Monday."} {
+		if err := writer.Write(chunk); err != nil {
+			log.Fatal(err)
+		}
+	}
+
+	if err := writer.Close(); err != nil {
+		log.Fatal(err)
+	}
+}
+
 func ExampleClient_ChangeLiveAccess() {
 	grant, err := herald.ChangeLiveAccess(ctx, sdk.LiveAccess{
 		About:   "ticket:17",

@@ -1,7 +1,9 @@
 package sdk
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"net/url"
@@ -20,7 +22,7 @@ type LiveUpdate struct {
 	// The resource's workspace. The same name in another workspace, or in none, is another resource.
 	Workspace string `json:"workspace,omitzero"`
 
-	// The content: any JSON value of up to 16 KiB.
+	// The content: any JSON value of up to 64 KiB.
 	Message any `json:"message"`
 
 	// An integer from 0 to 2^53, such as a row's version. Herald drops the update unless it is higher
@@ -46,7 +48,7 @@ type LiveUpdateResult struct {
 }
 
 // UpdateLive stores a resource's live update, and sends it to the pages that are watching the
-// resource.
+// resource. The update replaces the resource's whole list, including any appended messages.
 //
 // Set Version to make the call safe to retry. Without it, the SDK doesn't retry a request that may
 // have reached the gateway, because the retry could replace a newer update.
@@ -59,6 +61,53 @@ func (c *Client) UpdateLive(ctx context.Context, update LiveUpdate) (LiveUpdateR
 	r.once = update.Version == nil
 
 	return call[LiveUpdateResult](ctx, c, r, update)
+}
+
+// LiveAppend is an addition to a resource's list of messages.
+type LiveAppend struct {
+	// Your name for the resource, such as "thread:17".
+	About string `json:"about"`
+
+	// The resource's workspace. The same name in another workspace, or in none, is another resource.
+	Workspace string `json:"workspace,omitzero"`
+
+	// One or more JSON values, of up to 64 KiB together.
+	Append []any `json:"append"`
+
+	// Your own ID for this append, of up to 128 bytes. Herald adds nothing if one of the resource's
+	// last 1,000 appends had it, so you can repeat the whole call. The default is a random ID.
+	ID string `json:"id,omitzero"`
+
+	// How long Herald keeps the whole list, at most 30 days. Without it, the append never shortens
+	// the list's life.
+	TTL Duration `json:"ttl,omitzero"`
+}
+
+// LiveAppendResult is the result of an append.
+type LiveAppendResult struct {
+	// Always true.
+	OK bool `json:"ok"`
+
+	// The number of the resource's newest update or append. Compare it only for equality.
+	Seq int64 `json:"seq"`
+
+	// Whether nothing was added, because an earlier append had the same ID.
+	Duplicate bool `json:"duplicate,omitzero"`
+}
+
+// AppendLive adds messages to a resource's list, and sends them to the pages that are watching the
+// resource. The list keeps its newest 512 KiB.
+//
+// Every request has an ID, so a retry adds nothing. Concurrent calls are stored in the order in
+// which they arrive. To keep a stream in order, use [Client.LiveWriter].
+//
+// It returns the resource's Seq. A retry reports Duplicate if an earlier attempt was stored.
+//
+// The API key needs the scope "live".
+func (c *Client) AppendLive(ctx context.Context, addition LiveAppend) (LiveAppendResult, error) {
+	addition.ID = cmp.Or(addition.ID, rand.Text())
+
+	return call[LiveAppendResult](ctx, c, to("POST", "live"), addition)
 }
 
 // LiveAccess is a change to who may watch a resource. It needs Allow, Deny or both.
@@ -118,7 +167,7 @@ type LiveAccessResult struct {
 }
 
 // ChangeLiveAccess allows users to watch a resource, or denies them. It takes up to 1,000 users in
-// all.
+// all. A public resource needs no grant, and nobody is denied it.
 //
 // Allow a user when you serve the page, before you read the page's data. A call with Allow gives up
 // after five seconds, because a late grant could undo a denial. If it also has Deny, the SDK then
@@ -165,8 +214,14 @@ type LiveState struct {
 	// The number of the stored update, or 0 if there is none.
 	Seq int64 `json:"seq"`
 
-	// The message of the stored update, or nil if there is none.
+	// The message of the stored update. It is nil if there is none, or if the list has appends.
 	Message json.RawMessage `json:"message,omitzero"`
+
+	// The whole list, oldest first, once it has appends.
+	Messages []json.RawMessage `json:"messages,omitzero"`
+
+	// Whether the list has lost its beginning, because it grew beyond 512 KiB.
+	Trimmed bool `json:"trimmed,omitzero"`
 
 	// Who is watching, among the users whose grant has Viewers.
 	Viewers LiveViewers `json:"viewers"`
@@ -181,7 +236,7 @@ type LiveViewers struct {
 	Users []string `json:"users"`
 }
 
-// GetLive gets a resource's live update and its viewers.
+// GetLive gets a resource's live update or its list of messages, and its viewers.
 //
 // about is your name for the resource, such as "ticket:17".
 //
@@ -192,8 +247,8 @@ func (c *Client) GetLive(ctx context.Context, about string, o LiveOptions) (Live
 	return call[LiveState](ctx, c, o.request("GET", about), nil)
 }
 
-// DeleteLive deletes a resource's live update, and denies all users. For ten seconds, Herald also
-// refuses new grants for the resource.
+// DeleteLive deletes a resource's messages, and denies all users unless it is public. For ten
+// seconds, Herald also refuses new grants for the resource.
 //
 // about is your name for the resource, such as "ticket:17".
 //

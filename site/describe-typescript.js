@@ -40,6 +40,13 @@ function describeFunction(declaration) {
   };
 }
 
+/** @param {DeclarationReflection} declaration a method of another class than the client */
+function describeMethod(declaration) {
+  const { name, doc, signature } = describeFunction(declaration);
+
+  return { name, type: `(${signature.parameters.join(', ')}${signature.end}`, doc };
+}
+
 /**
  * Returns the definition of a type alias, with the parts of a long union or intersection on separate lines.
  * @param {string} name
@@ -71,7 +78,10 @@ function describe(declaration) {
   // Error has a name, and HeraldError only sets it.
   const fields = declaration.getChildrenByKind(ReflectionKind.Property).filter((field) => !field.overwrites);
 
-  return [{ name, doc, definition: type && define(name, type), fields: fields.map(describeMember) }];
+  // Programs don't call a method whose name is a symbol.
+  const methods = declaration.getChildrenByKind(ReflectionKind.Method).filter((method) => !method.name.startsWith('['));
+
+  return [{ name, doc, definition: type && define(name, type), fields: fields.map(describeMember), methods: methods.map(describeMethod) }];
 }
 
 const app = await Application.bootstrapWithPlugins({ options: path.join(import.meta.dirname, 'typedoc.json') });

@@ -123,6 +123,18 @@ def describe_error() -> Entry:
     return {"name": error.name, "doc": ast.get_docstring(error), "fields": fields}
 
 
+def describe_writer() -> Entry:
+    writer, _ = class_of("_live_writer")
+
+    methods = []
+    for method in public_functions(writer.body):
+        signature = method["signature"]
+        method_type = "(" + ", ".join(signature["parameters"]) + signature["end"]
+        methods.append({"name": method["name"], "type": method_type, "doc": method["doc"]})
+
+    return {"name": writer.name, "doc": ast.get_docstring(writer), "methods": methods}
+
+
 def field(name: str, annotation: ast.expr, doc: str, owner: ast.ClassDef | ast.Call) -> Entry:
     optional = any(keyword.arg == "total" for keyword in owner.keywords)
 
@@ -163,5 +175,6 @@ def describe_types() -> list[Entry]:
 
 if __name__ == "__main__":
     functions = public_functions(statements("_token") + statements("_webhook"))
+    classes = [describe_error(), describe_writer()]
 
-    print(json.dumps([*describe_client(), *functions, describe_error(), *describe_types()]))
+    print(json.dumps([*describe_client(), *functions, *classes, *describe_types()]))

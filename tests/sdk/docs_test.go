@@ -92,7 +92,7 @@ func TestSDKsHaveTheSameMethods(t *testing.T) {
 	}
 
 	declarations := map[string]string{
-		"web/client/src/server/client.ts":      `(?m)^  async \*?([a-z]\w*)[(<]`,
+		"web/client/src/server/client.ts":      `(?m)^  (?:async \*?)?([a-z]\w*)[(<]`,
 		"sdk/python/src/herald_sdk/_client.py": `(?m)^    def ([a-z]\w*)\(`,
 	}
 	for file, declaration := range declarations {
@@ -100,6 +100,10 @@ func TestSDKsHaveTheSameMethods(t *testing.T) {
 
 		var got []string
 		for _, m := range regexp.MustCompile(declaration).FindAllStringSubmatch(source, -1) {
+			if m[1] == "constructor" {
+				continue
+			}
+
 			name := ""
 			for word := range strings.SplitSeq(m[1], "_") {
 				name += strings.ToUpper(word[:1]) + word[1:]

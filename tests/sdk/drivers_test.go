@@ -28,7 +28,8 @@ type (
 )
 
 // call is a call in no particular language. Names are TypeScript's, and durations are seconds. The
-// option "take" ends an iteration early, and the method "print" prints the client.
+// option "take" ends an iteration early, and the method "print" prints the client. The method
+// "writeLive" passes a list of messages to a live writer, and closes it.
 type call struct {
 	ID      int    `json:"id"`
 	Client  obj    `json:"client"`
@@ -152,6 +153,9 @@ func callGo(ctx context.Context, c call) (any, error) {
 	client, err := sdk.New(c.Client["url"].(string), c.Client["apiKey"].(string), o)
 	if err != nil || c.Method == "print" {
 		return fmt.Sprintf("%v %+v %#v", client, client, client), err
+	}
+	if c.Method == "writeLive" {
+		return nil, writeLive(ctx, client, c)
 	}
 	method := reflect.ValueOf(client).MethodByName(strings.ToUpper(c.Method[:1]) + c.Method[1:])
 	in := []reflect.Value{reflect.ValueOf(ctx)}

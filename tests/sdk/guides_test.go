@@ -111,7 +111,9 @@ func runInEveryLanguage(t *testing.T, source func(guideProgram, *testing.T) stri
 			printed := strings.ToLower(reader.run(program, args...)) // Python prints False
 			did := strings.Split(generatedValue.ReplaceAllString(printed, "generated"), "\n")
 			for _, r := range s.sent(-1) {
-				did = append(did, r.inAnyLanguage())
+				for _, part := range r.byMessage() {
+					did = append(did, part.inAnyLanguage())
+				}
 			}
 			did = slices.Compact(did) // a busy gateway causes retries
 			if !slices.Contains(did, "evt_1 user.online 42") {
@@ -159,6 +161,30 @@ var (
 	durationText = regexp.MustCompile(`"(\d+)([smhd])"`)
 	unitSeconds  = map[string]int{"s": 1, "m": 60, "h": 3600, "d": 86400}
 )
+
+// byMessage splits an append with a generated ID into a request for each message, because a writer's batches depend on
+// timing. It returns any other request as it is.
+func (r request) byMessage() (parts []request) {
+	if r.method != "POST" || r.url.Path != "/live" {
+		return []request{r}
+	}
+
+	fields := r.fields()
+	if !generatedKey.MatchString(fmt.Sprint(fields["id"])) {
+		return []request{r}
+	}
+
+	messages := fields["append"].(list)
+	delete(fields, "id")
+
+	for _, message := range messages {
+		fields["append"] = list{message}
+		r.body = string(must(json.Marshal(fields)))
+		parts = append(parts, r)
+	}
+
+	return parts
+}
 
 // inAnyLanguage describes a request without generated values, and with durations in seconds.
 func (r request) inAnyLanguage() string {

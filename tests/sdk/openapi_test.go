@@ -169,8 +169,10 @@ func shapes() map[string]shape {
 		"InboxCounts":           of(sdk.InboxCounts{}, "", response("countUserInbox")),
 		"ReadSelection":         of(sdk.ReadSelection{}, "", body("markReadForUser")),
 		"Mute":                  of(sdk.Mute{}, "", schema("Mute")),
-		"LiveUpdate":            of(sdk.LiveUpdate{}, "", body("updateLive")),
-		"LiveUpdateResult":      of(sdk.LiveUpdateResult{}, "-warnings", response("updateLive")),
+		"LiveUpdate":            of(sdk.LiveUpdate{}, "-append -id", body("updateLive")),
+		"LiveUpdateResult":      of(sdk.LiveUpdateResult{}, "-duplicate -warnings", response("updateLive")),
+		"LiveAppend":            of(sdk.LiveAppend{}, "-message -version", body("updateLive")),
+		"LiveAppendResult":      of(sdk.LiveAppendResult{}, "-stale -warnings", response("updateLive")),
 		"LiveAccess":            of(sdk.LiveAccess{}, "", body("changeLiveAccess")),
 		"LiveAccessResult":      of(sdk.LiveAccessResult{}, "-warnings", response("changeLiveAccess")),
 		"LiveState":             of(sdk.LiveState{}, "", response("getLive")),
@@ -219,7 +221,7 @@ func (s shape) fields(t *testing.T) (all []string) {
 	if added, ok := strings.CutPrefix(s.differs, "+"); ok {
 		all = append(all, added)
 	}
-	return slices.DeleteFunc(all, func(name string) bool { return "-"+name == s.differs })
+	return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(strings.Fields(s.differs), "-"+name) })
 }
 
 // TestTypesHaveTheDescribedFields fails when docs/openapi.yaml gains a field that an SDK lacks.

@@ -32,6 +32,7 @@ type entry struct {
 
 	Definition string // of a type without fields
 	Fields     []member
+	Methods    []member // of another type than the client
 }
 
 // A signature is in parts, so that a long one can have a line for each parameter.
@@ -41,7 +42,7 @@ type signature struct {
 	End        string
 }
 
-// A member is a parameter, a field or a result.
+// A member is a parameter, a field, a method or a result.
 type member struct{ Name, Type, Doc string }
 
 // A reference is the page of one SDK.
@@ -188,7 +189,7 @@ func faultsOf(entries []entry) (faults []string) {
 			faults = append(faults, e.Name+" is in none of the sections in tests/sdk/referencepage_test.go")
 		}
 
-		for _, m := range slices.Concat(e.Parameters, e.Fields) {
+		for _, m := range slices.Concat(e.Parameters, e.Fields, e.Methods) {
 			if m.Doc == "" {
 				faults = append(faults, fmt.Sprintf("%s does not describe %s", e.Name, m.Name))
 			}

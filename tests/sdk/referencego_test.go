@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// goEntries reads what go doc shows of a package. It leaves out the methods of types other than Client, which only
-// implement standard interfaces.
+// goEntries reads what go doc shows of a package. It leaves out the methods of types other than Client and
+// LiveWriter, which only implement standard interfaces.
 func goEntries(dir string) []entry {
 	positions := token.NewFileSet()
 
@@ -59,6 +59,12 @@ func goType(declared *doc.Type) entry {
 		name := cmp.Or(namesOf(field), fieldType) // an embedded field has its type's name
 
 		e.Fields = append(e.Fields, member{Name: name, Type: fieldType, Doc: goMarkdown(field.Doc.Text())})
+	}
+
+	if e.Name == "LiveWriter" {
+		for _, method := range slices.Backward(declared.Methods) { // Write before Close
+			e.Methods = append(e.Methods, member{Name: method.Name, Type: types.ExprString(method.Decl.Type), Doc: goMarkdown(method.Doc)})
+		}
 	}
 
 	return e

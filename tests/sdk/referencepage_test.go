@@ -23,7 +23,7 @@ var sections = []section{
 	{"Check delivery and presence", "[receipts](../receipts.md)",
 		"getNotification getPresence queryPresence"},
 	{"Update live pages", "[live resources](../live.md)",
-		"updateLive changeLiveAccess getLive deleteLive revokeLiveAccess"},
+		"updateLive appendLive liveWriter changeLiveAccess getLive deleteLive revokeLiveAccess"},
 	{"Manage topics", "[topics](../topics.md)",
 		"addMembers removeMembers changeMembers listMembers listTopics deleteTopic deleteTopicAndSendPending"},
 	{"Manage broadcasts", "[announcements and broadcasts](../announcements.md)",
@@ -174,6 +174,7 @@ func (l *layout) addEntry(e entry) {
 
 	l.addTable("Parameter", e.Parameters, e.Name)
 	l.addTable("Field", e.Fields, e.Name)
+	l.addTable("Method", e.Methods, e.Name)
 
 	if e.Result != nil {
 		l.add(wrap("**Returns** " + l.linkType(e.Result.Type) + ". " + l.withLinks(e.Result.Doc, e.Name)))

@@ -21,6 +21,7 @@ func everyRoute(s *scene) {
 	emailRoutes(s, user+"-email")
 	thingRoutes(s, user+"-things")
 	liveRoutes(s, user+"-live")
+	appendRoutes(s)
 	workspaceRoutes(s, user+"-workspaces")
 	scheduleRoutes(s, user+"-schedules")
 	deviceRoutes(s, user)

@@ -19,6 +19,7 @@ async function run({client, method, args, options}, signal) {
   const {retryFor, timeout, ...settings} = client;
   const herald = new Herald({...settings, retryForMs: ms(retryFor), timeoutMs: ms(timeout), onWarning() {}});
   if (method === 'print') return inspect(herald, {showHidden: true, depth: 9}) + JSON.stringify(herald);
+  if (method === 'writeLive') return writeLive(herald.liveWriter(args[0], {...options, signal}), args[1]);
   const {take, waitForAck, ...rest} = options;
   const last = withFilter.includes(method) ? [rest, {signal}] : [{...rest, waitForAckMs: ms(waitForAck), signal}];
   const result = await herald[method](...args, ...last);
@@ -26,6 +27,12 @@ async function run({client, method, args, options}, signal) {
   const items = [];
   for await (const item of result) if (items.push(item) === take) break;
   return items;
+}
+
+function writeLive(writer, messages) {
+  for (const message of messages) writer.write(message);
+
+  return writer.close();
 }
 
 /** JSON has no `undefined`, so the tests write "$undefined". */

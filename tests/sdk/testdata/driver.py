@@ -43,6 +43,11 @@ def run(call, cancel):
     herald = herald_sdk.Herald(**keywords(call["client"]), cancel=cancel, on_warning=len)
     if method == "print":
         return repr(herald) + repr(vars(herald))
+    if method == "write_live":
+        with herald.live_writer(call["args"][0], **options) as writer:
+            for message in call["args"][1]:
+                writer.write(message)
+        return None
     if method in ("notify", "notify_batch"):
         decode_files(call["args"][0])
     take = options.pop("take", None)

@@ -2,6 +2,7 @@
 
 from ._client import Herald
 from ._error import HeraldError
+from ._live_writer import LiveWriter
 from ._token import user_token
 from ._webhook import verify_webhook
 from .schema import Notification, Receipt, WebhookEvent
@@ -9,6 +10,7 @@ from .schema import Notification, Receipt, WebhookEvent
 __all__ = [
     "Herald",
     "HeraldError",
+    "LiveWriter",
     "Notification",
     "Receipt",
     "WebhookEvent",

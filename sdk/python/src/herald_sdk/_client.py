@@ -17,7 +17,8 @@ from ._error import HeraldError
 from ._filters import check_fields, with_kind
 from ._ids import id_text
 from ._json import encode, is_text
-from ._live import change_access, required_name, resource_query
+from ._live import append, change_access, required_name, resource_query
+from ._live_writer import LiveWriter
 from ._publish import join, join_batch, publish
 from ._transport import Call, Transport
 from .schema import Notification, Receipt, UserId
@@ -760,7 +761,7 @@ class Herald:
 
     def update_live(self, update: schema.LiveUpdate) -> schema.LiveUpdateResult:
         """Stores a resource's live update, and sends it to the pages that are watching the
-        resource.
+        resource. The update replaces the resource's whole list, including any appended messages.
 
         Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request
         that may have reached the gateway, because the retry could replace a newer update.
@@ -782,8 +783,71 @@ class Herald:
 
         return cast(schema.LiveUpdateResult, self._transport.send(call))
 
+    def append_live(self, addition: schema.LiveAppend) -> schema.LiveAppendResult:
+        """Adds messages to a resource's list, and sends them to the pages that are watching the
+        resource. The list keeps its newest 512 KiB.
+
+        Every request has an `id`, so a retry adds nothing. Concurrent calls are stored in the order
+        in which they arrive. To keep a stream in order, use `live_writer`.
+
+        The API key needs the scope `live`.
+
+        Args:
+            addition: The resource and the messages to add.
+
+        Returns:
+            The resource's `seq`. A retry reports `duplicate` if an earlier attempt was stored.
+
+        Example:
+            herald.append_live(
+                {
+                    "about": "thread:17",
+                    "append": [{"text": "Fixed, thanks!"}],
+                    "id": "comment:9",
+                }
+            )
+        """
+        return cast(schema.LiveAppendResult, append(self._transport, addition))
+
+    def live_writer(
+        self,
+        about: str | int,
+        *,
+        workspace: str | int | None = None,
+        ttl: schema.Duration | None = None,
+    ) -> LiveWriter:
+        """Creates a writer for a stream of messages, such as the chunks of an AI answer.
+
+        The writer sends the first message at once. It keeps one request in flight, and starts at
+        most ten a second, each with all waiting messages that fit in 64 KiB. It retries as
+        `append_live` does. Always close it, to learn whether everything was stored.
+
+        A thread sends the requests, so `write` doesn't block. In async code, end with
+        `await asyncio.to_thread(writer.close)`.
+
+        The API key needs the scope `live`.
+
+        Args:
+            about: Your name for the resource, such as `answer:42`.
+            workspace: The resource's workspace. The same name in another workspace, or in none, is
+                another resource.
+            ttl: How long Herald keeps the whole list after each request, at most 30 days.
+
+        Returns:
+            A writer, which makes no request until you write to it.
+
+        Example:
+            with herald.live_writer("answer:42") as writer:
+                for chunk in ["It ships ", "on Monday."]:
+                    writer.write(chunk)
+        """
+        resource = resource_query(about, workspace)
+
+        return LiveWriter(self._transport, resource if ttl is None else {**resource, "ttl": ttl})
+
     def change_live_access(self, access: schema.LiveAccess) -> schema.LiveAccessResult:
-        """Allows users to watch a resource, or denies them.
+        """Allows users to watch a resource, or denies them. A public resource needs no grant, and
+        nobody is denied it.
 
         Allow a user when you serve the page, before you read the page's data. A call with `allow`
         gives up after five seconds, because a late grant could undo a denial. If it also has
@@ -806,7 +870,7 @@ class Herald:
         return cast(schema.LiveAccessResult, change_access(self._transport, access))
 
     def get_live(self, about: str | int, *, workspace: str | int | None = None) -> schema.LiveState:
-        """Gets a resource's live update and its viewers.
+        """Gets a resource's live update or its list of messages, and its viewers.
 
         The API key needs the scope `live`.
 
@@ -825,8 +889,8 @@ class Herald:
     def delete_live(
         self, about: str | int, *, workspace: str | int | None = None, no_workspace: bool = False
     ) -> None:
-        """Deletes a resource's live update, and denies all users. For ten seconds, Herald also
-        refuses new grants for the resource.
+        """Deletes a resource's messages, and denies all users unless it is public. For ten seconds,
+        Herald also refuses new grants for the resource.
 
         The API key needs the scope `live`.
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import uuid
 from typing import Any
 
 from ._chunks import distinct
@@ -9,12 +10,19 @@ from ._error import HeraldError
 from ._ids import id_text
 from ._json import encode
 from ._transport import Call, Transport
-from .schema import LiveAccess
+from .schema import LiveAccess, LiveAppend
 
 # A denial refuses new grants for ten seconds, so a grant that arrived later could undo it.
 _GRANT_SECONDS = 5
 
 _DENIAL_FIELDS = ("about", "workspace", "noWorkspace", "deny")
+
+
+def append(transport: Transport, addition: LiveAppend) -> Any:
+    given = addition.get("id")
+    append_id = uuid.uuid4().hex if given is None else required_name("id", given)
+
+    return transport.send(Call("POST", "/live", encode({**addition, "id": append_id})))
 
 
 def change_access(transport: Transport, access: LiveAccess) -> Any:

@@ -1636,7 +1636,7 @@ class _LiveResource(TypedDict):
 
 class _LiveUpdate(_LiveResource):
     message: Any
-    """The content: any JSON value of up to 16 KiB."""
+    """The content: any JSON value of up to 64 KiB."""
 
 
 class LiveUpdate(_LiveUpdate, total=False):
@@ -1667,6 +1667,42 @@ class LiveUpdateResult(_LiveUpdateResult, total=False):
 
     stale: bool
     """Whether the update was dropped, because its `version` wasn't higher than the stored one."""
+
+
+class _LiveAppend(_LiveResource):
+    append: Sequence[Any]
+    """One or more JSON values, of up to 64 KiB together."""
+
+
+class LiveAppend(_LiveAppend, total=False):
+    """An addition to a resource's list of messages."""
+
+    workspace: Union[str, int]
+    """The resource's workspace. The same name in another workspace, or in none, is another
+    resource.
+    """
+    id: Union[str, int]
+    """Your own ID for this append, of up to 128 bytes. Herald adds nothing if one of the resource's
+    last 1,000 appends had it, so you can repeat the whole call. The default is a random ID.
+    """
+    ttl: Duration
+    """How long Herald keeps the whole list, at most 30 days. Without it, the append never shortens
+    the list's life.
+    """
+
+
+class _LiveAppendResult(TypedDict):
+    ok: bool
+    """Always `True`."""
+    seq: int
+    """The number of the resource's newest update or append. Compare it only for equality."""
+
+
+class LiveAppendResult(_LiveAppendResult, total=False):
+    """The result of an append."""
+
+    duplicate: bool
+    """Whether nothing was added, because an earlier append had the same `id`."""
 
 
 class LiveAccess(_LiveResource, total=False):
@@ -1726,4 +1762,9 @@ class LiveState(_LiveState, total=False):
     """The current state of a live resource."""
 
     message: Any
-    """The message of the stored update, if there is one."""
+    """The message of the stored update. It is absent if there is none, or if the list has appends.
+    """
+    messages: list[Any]
+    """The whole list, oldest first, once it has appends."""
+    trimmed: bool
+    """Whether the list has lost its beginning, because it grew beyond 512 KiB."""

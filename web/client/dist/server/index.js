@@ -224,6 +224,11 @@ function updateLive(transport, update, signal) {
   if (versioned && !Number.isInteger(update.version)) throw new HeraldError("bad_request", "version must be an integer");
   return transport.send({ method: "POST", path: "/live", body: encode(update), once: !versioned, signal });
 }
+function appendLive(transport, addition, signal) {
+  const id = addition.id ?? crypto.randomUUID();
+  if (typeof id === "number" && !Number.isSafeInteger(id)) throw new HeraldError("bad_request", "id must be a string, a BigInt, or an integer below 2^53");
+  return transport.send({ method: "POST", path: "/live", body: encode({ ...addition, id }), signal });
+}
 async function changeLiveAccess(transport, access, signal) {
   const call = { method: "POST", path: "/live/access", body: encode(access), signal };
   const { about, workspace, noWorkspace, allow, deny } = JSON.parse(call.body);
@@ -252,81 +257,6 @@ function workspaceQuery(filter, given) {
   const valid = typeof workspace === "string" || typeof workspace === "bigint" || Number.isSafeInteger(workspace);
   if (!valid || workspace === "") throw new HeraldError("bad_request", "workspace must be a name, or be left out");
   return { workspace };
-}
-
-// src/server/publish.ts
-var OPTIONS = ["idempotencyKey", "traceparent", "signal"];
-var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
-function notify(transport, chunkSize, notification, options) {
-  transport.checked(options, [...OPTIONS, "waitForAckMs"]);
-  checkFiles(notification);
-  const path2 = options.waitForAckMs ? `/notify?wait=ack&timeout=${Math.ceil(options.waitForAckMs)}ms` : "/notify";
-  const requests = split(notification, 0, chunkSize).map(({ json, recipients }) => ({ path: path2, body: json, cost: recipients }));
-  return publish(transport, requests, options, join);
-}
-function notifyBatch(transport, chunkSize, notifications, options) {
-  transport.checked(options, OPTIONS);
-  notifications.forEach((notification, i) => checkFiles(notification, i));
-  const pieces = notifications.flatMap((notification, i) => split(notification, i, chunkSize));
-  const requests = pack(pieces, chunkSize).map((batch) => ({
-    path: "/notify/batch",
-    body: `{"notifications":[${batch.map((piece) => piece.json).join(",")}]}`,
-    cost: batch.reduce((sum, piece) => sum + piece.recipients, 0)
-  }));
-  return publish(transport, requests, options, (responses) => {
-    const { results = [], warnings } = join(responses);
-    const items = notifications.map(() => []);
-    results.forEach((result, i) => {
-      const { item } = pieces[i];
-      if (result.error) result.error = result.error.replace(/^notifications\[\d+]/, `notifications[${item}]`);
-      items[item].push(result);
-    });
-    if (results.length < pieces.length) items.length = (pieces[results.length - 1]?.item ?? -1) + 1;
-    return { ok: true, results: items.map(join), ...warnings && { warnings } };
-  });
-}
-async function publish(transport, requests, options, merge) {
-  const { idempotencyKey = crypto.randomUUID(), traceparent = "", signal, waitForAckMs } = options;
-  if (typeof idempotencyKey !== "string" || !idempotencyKey) throw new TypeError("idempotencyKey must be a string, and not empty");
-  const unique = options.idempotencyKey === void 0 && { "idempotency-unique": "true" };
-  const trace = /^[!-~]+$/.test(traceparent) && { traceparent };
-  const responses = [];
-  try {
-    for (const [i, request] of requests.entries()) {
-      const check = (response) => {
-        if (typeof response.ok !== "boolean") throw new HeraldError("unexpected_response", "the response is not a receipt; check the URL", { status: 200 });
-        responses[i] = response;
-        const missed = failures(response).find((error) => TEMPORARY.includes(error));
-        if (missed) throw new HeraldError(missed, "some recipients were not served", { status: 200, retryable: true });
-      };
-      const headers = { "idempotency-key": await chunkKey(idempotencyKey, i), ...unique, ...trace };
-      await transport.send({ method: "POST", ...request, headers, signal, waitMs: waitForAckMs, check });
-    }
-    const receipt = merge(responses);
-    const [rejected] = failures(receipt);
-    if (rejected) throw new HeraldError(/^\w+$/.test(rejected) ? rejected : "bad_request", `not everything was published: ${rejected}`, { status: 200 });
-    return receipt;
-  } catch (error) {
-    if (error instanceof HeraldError) {
-      error.idempotencyKey = idempotencyKey;
-      if (responses.length > 0) error.partial = { ...merge(responses), ok: false };
-    }
-    throw error;
-  }
-}
-async function chunkKey(key, chunk) {
-  if (chunk === 0 && /^[!#-~]{1,255}$/.test(key)) return key;
-  const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(`${chunk}:${key}`)));
-  return Array.from(hash, (b) => b.toString(16).padStart(2, "0")).join("");
-}
-function failures({ error, results = [] }) {
-  return [...error ? [error] : [], ...results.flatMap(failures)];
-}
-function join(parts) {
-  if (parts.length === 1) return parts[0];
-  const error = parts.find((part) => part.error)?.error;
-  const warnings = [...new Set(parts.flatMap((part) => part.warnings ?? []))];
-  return { ok: !error, ...error && { error }, results: parts.flatMap((part) => part.results ?? []), ...warnings.length > 0 && { warnings } };
 }
 
 // src/json.js
@@ -380,7 +310,7 @@ function warnOfUnknown(options, known, warn = logOnce) {
 }
 
 // src/server/transport.ts
-var OPTIONS2 = ["url", "apiKey", "retryForMs", "timeoutMs", "chunkSize", "fetch", "onWarning"];
+var OPTIONS = ["url", "apiKey", "retryForMs", "timeoutMs", "chunkSize", "fetch", "onWarning"];
 var RETRY_MS = 3e4;
 var RATE_LIMITED_RETRY_MS = 18e4;
 var RETRY_STATUSES = [408, 429, 502, 503, 504];
@@ -403,7 +333,7 @@ var Transport = class {
     if (!((options.timeoutMs ?? 1) > 0)) throw new TypeError("timeoutMs must be positive");
     this.#options = { ...options };
     this.#direct = options.fetch ? {} : direct(url);
-    this.checked(options, OPTIONS2);
+    this.checked(options, OPTIONS);
   }
   /** Returns an argument of a call, after a warning for each field that is not known. */
   checked(options, known) {
@@ -514,6 +444,162 @@ function sleep(ms, signal) {
     const timer = setTimeout(wake, signal?.aborted ? 0 : Math.min(ms, 2 ** 31 - 1));
     signal?.addEventListener("abort", wake);
   });
+}
+
+// src/server/live-writer.ts
+var MAX_APPEND_BYTES = 64 << 10;
+var MAX_WAITING_BYTES = 1 << 20;
+var APPEND_INTERVAL_MS = 100;
+var LiveWriter = class {
+  #send;
+  #waiting = [];
+  #waitingBytes = 0;
+  #nextStart = 0;
+  #closed = false;
+  /** Is set while there is something to send, and never rejects. */
+  #sending;
+  #failure;
+  /** Use `Herald.liveWriter` to create a writer. */
+  constructor(transport, about, options) {
+    checkFilter(options, ["workspace", "ttl", "signal"]);
+    const { workspace, ttl, signal } = options;
+    const fields = encode({ ...resourceQuery(about, { workspace }), ttl }).slice(1, -1);
+    this.#send = (messages) => {
+      const body = `{${fields},"id":"${crypto.randomUUID()}","append":[${messages.join(",")}]}`;
+      return transport.send({ method: "POST", path: "/live", body, signal });
+    };
+  }
+  /**
+   * Encodes a message as JSON and queues it, without waiting for the gateway. It throws the code
+   * `too_large` if the message doesn't fit in a request, and `backlog_full` while 1 MiB is waiting.
+   * A rejected message doesn't affect the others.
+   */
+  write(message) {
+    this.#throwFailure();
+    if (this.#closed) throw new HeraldError("bad_request", "the writer is closed");
+    const json = encode(message);
+    if (json === void 0) throw new HeraldError("bad_request", `the message is ${typeof message}, which JSON cannot represent`);
+    const bytes = utf8(json).length;
+    if (bytes + "[]".length > MAX_APPEND_BYTES) throw new HeraldError("too_large", "the message doesn't fit in an append of 64 KiB");
+    if (this.#waitingBytes >= MAX_WAITING_BYTES) throw new HeraldError("backlog_full", "1 MiB of messages is waiting to be sent", { retryable: true });
+    this.#waiting.push({ json, bytes });
+    this.#waitingBytes += bytes;
+    this.#sending ??= this.#sendAll();
+  }
+  /** Waits until Herald has stored every message. It leaves the resource as it is. */
+  async close() {
+    this.#closed = true;
+    await this.#sending;
+    this.#throwFailure();
+  }
+  async [Symbol.asyncDispose]() {
+    if (!this.#failure?.thrown) await this.close();
+  }
+  #throwFailure() {
+    if (!this.#failure) return;
+    this.#failure.thrown = true;
+    throw this.#failure.error;
+  }
+  async #sendAll() {
+    try {
+      while (this.#waiting.length > 0) {
+        const wait = this.#nextStart - performance.now();
+        if (wait > 0) await sleep(Math.ceil(wait));
+        this.#nextStart = performance.now() + APPEND_INTERVAL_MS;
+        await this.#send(this.#takeBatch());
+      }
+    } catch (error) {
+      this.#failure = { error, thrown: false };
+    }
+    this.#sending = void 0;
+  }
+  #takeBatch() {
+    const batch = [];
+    let size = "[".length;
+    for (const { json, bytes } of this.#waiting) {
+      size += bytes + 1;
+      if (size > MAX_APPEND_BYTES) break;
+      batch.push(json);
+      this.#waitingBytes -= bytes;
+    }
+    this.#waiting.splice(0, batch.length);
+    return batch;
+  }
+};
+
+// src/server/publish.ts
+var OPTIONS2 = ["idempotencyKey", "traceparent", "signal"];
+var TEMPORARY = ["unavailable", "overloaded", "unconfirmed", "draining"];
+function notify(transport, chunkSize, notification, options) {
+  transport.checked(options, [...OPTIONS2, "waitForAckMs"]);
+  checkFiles(notification);
+  const path2 = options.waitForAckMs ? `/notify?wait=ack&timeout=${Math.ceil(options.waitForAckMs)}ms` : "/notify";
+  const requests = split(notification, 0, chunkSize).map(({ json, recipients }) => ({ path: path2, body: json, cost: recipients }));
+  return publish(transport, requests, options, join);
+}
+function notifyBatch(transport, chunkSize, notifications, options) {
+  transport.checked(options, OPTIONS2);
+  notifications.forEach((notification, i) => checkFiles(notification, i));
+  const pieces = notifications.flatMap((notification, i) => split(notification, i, chunkSize));
+  const requests = pack(pieces, chunkSize).map((batch) => ({
+    path: "/notify/batch",
+    body: `{"notifications":[${batch.map((piece) => piece.json).join(",")}]}`,
+    cost: batch.reduce((sum, piece) => sum + piece.recipients, 0)
+  }));
+  return publish(transport, requests, options, (responses) => {
+    const { results = [], warnings } = join(responses);
+    const items = notifications.map(() => []);
+    results.forEach((result, i) => {
+      const { item } = pieces[i];
+      if (result.error) result.error = result.error.replace(/^notifications\[\d+]/, `notifications[${item}]`);
+      items[item].push(result);
+    });
+    if (results.length < pieces.length) items.length = (pieces[results.length - 1]?.item ?? -1) + 1;
+    return { ok: true, results: items.map(join), ...warnings && { warnings } };
+  });
+}
+async function publish(transport, requests, options, merge) {
+  const { idempotencyKey = crypto.randomUUID(), traceparent = "", signal, waitForAckMs } = options;
+  if (typeof idempotencyKey !== "string" || !idempotencyKey) throw new TypeError("idempotencyKey must be a string, and not empty");
+  const unique = options.idempotencyKey === void 0 && { "idempotency-unique": "true" };
+  const trace = /^[!-~]+$/.test(traceparent) && { traceparent };
+  const responses = [];
+  try {
+    for (const [i, request] of requests.entries()) {
+      const check = (response) => {
+        if (typeof response.ok !== "boolean") throw new HeraldError("unexpected_response", "the response is not a receipt; check the URL", { status: 200 });
+        responses[i] = response;
+        const missed = failures(response).find((error) => TEMPORARY.includes(error));
+        if (missed) throw new HeraldError(missed, "some recipients were not served", { status: 200, retryable: true });
+      };
+      const headers = { "idempotency-key": await chunkKey(idempotencyKey, i), ...unique, ...trace };
+      await transport.send({ method: "POST", ...request, headers, signal, waitMs: waitForAckMs, check });
+    }
+    const receipt = merge(responses);
+    const [rejected] = failures(receipt);
+    if (rejected) throw new HeraldError(/^\w+$/.test(rejected) ? rejected : "bad_request", `not everything was published: ${rejected}`, { status: 200 });
+    return receipt;
+  } catch (error) {
+    if (error instanceof HeraldError) {
+      error.idempotencyKey = idempotencyKey;
+      if (responses.length > 0) error.partial = { ...merge(responses), ok: false };
+    }
+    throw error;
+  }
+}
+async function chunkKey(key, chunk) {
+  if (chunk === 0 && /^[!#-~]{1,255}$/.test(key)) return key;
+  const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(`${chunk}:${key}`)));
+  return Array.from(hash, (b) => b.toString(16).padStart(2, "0")).join("");
+}
+function failures({ error, results = [] }) {
+  return [...error ? [error] : [], ...results.flatMap(failures)];
+}
+function join(parts) {
+  if (parts.length === 1) return parts[0];
+  const error = parts.find((part) => part.error)?.error;
+  const warnings = [...new Set(parts.flatMap((part) => part.warnings ?? []))];
+  return { ok: !error, ...error && { error }, results: parts.flatMap((part) => part.results ?? []), ...warnings.length > 0 && { warnings } };
 }
 
 // src/server/client.ts
@@ -984,6 +1070,7 @@ var Herald = class {
   }
   /**
    * Stores a resource's live update, and sends it to the pages that are watching the resource.
+   * The update replaces the resource's whole list, including any appended messages.
    *
    * Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request that
    * may have reached the gateway, because the retry could replace a newer update.
@@ -1005,7 +1092,54 @@ var Herald = class {
     return updateLive(this.#transport, update, this.#signalOf(options));
   }
   /**
-   * Allows users to watch a resource, or denies them.
+   * Adds messages to a resource's list, and sends them to the pages that are watching the resource.
+   * The list keeps its newest 512 KiB.
+   *
+   * Every request has an `id`, so a retry adds nothing. Concurrent calls are stored in the order in
+   * which they arrive. To keep a stream in order, use `liveWriter`.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param addition The resource and the messages to add.
+   * @returns The resource's `seq`. A retry reports `duplicate` if an earlier attempt was stored.
+   * @example
+   * ```ts
+   * await herald.appendLive({
+   *   about: 'thread:17',
+   *   append: [{text: 'Fixed, thanks!'}],
+   *   id: 'comment:9',
+   * });
+   * ```
+   */
+  async appendLive(addition, options) {
+    return appendLive(this.#transport, addition, this.#signalOf(options));
+  }
+  /**
+   * Creates a writer for a stream of messages, such as the chunks of an AI answer.
+   *
+   * The writer sends the first message at once. It keeps one request in flight, and starts at most
+   * ten a second, each with all waiting messages that fit in 64 KiB. It retries as `appendLive`
+   * does. Always close it, to learn whether everything was stored.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `answer:42`.
+   * @param options The resource's workspace, the list's `ttl`, and a `signal` that makes the writer fail.
+   * @returns A writer, which makes no request until you write to it.
+   * @example
+   * ```ts
+   * const writer = herald.liveWriter('answer:42');
+   *
+   * for (const chunk of ['It ships ', 'on Monday.']) writer.write(chunk);
+   * await writer.close();
+   * ```
+   */
+  liveWriter(about, options = {}) {
+    return new LiveWriter(this.#transport, about, options);
+  }
+  /**
+   * Allows users to watch a resource, or denies them. A public resource needs no grant, and nobody
+   * is denied it.
    *
    * Allow a user when you serve the page, before you read the page's data. A call with `allow`
    * gives up after five seconds, because a late grant could undo a denial. If it also has `deny`,
@@ -1030,7 +1164,7 @@ var Herald = class {
     return changeLiveAccess(this.#transport, access, this.#signalOf(options));
   }
   /**
-   * Gets a resource's live update and its viewers.
+   * Gets a resource's live update or its list of messages, and its viewers.
    *
    * The API key needs the scope `live`.
    *
@@ -1042,8 +1176,8 @@ var Herald = class {
     return this.#send("GET", `/live${search(resourceQuery(about, where))}`, options);
   }
   /**
-   * Deletes a resource's live update, and denies all users. For ten seconds, Herald also refuses
-   * new grants for the resource.
+   * Deletes a resource's messages, and denies all users unless it is public. For ten seconds,
+   * Herald also refuses new grants for the resource.
    *
    * The API key needs the scope `live`.
    *

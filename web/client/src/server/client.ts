@@ -4,13 +4,16 @@ import {discardBody} from './discard.js';
 import type {DiscardSelection} from './discard.js';
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
-import {changeLiveAccess, filterQuery, resourceQuery, updateLive} from './live.js';
+import {appendLive, changeLiveAccess, filterQuery, resourceQuery, updateLive} from './live.js';
 import type {LiveFilter, LiveOptions} from './live.js';
+import {LiveWriter} from './live-writer.js';
+import type {LiveWriterOptions} from './live-writer.js';
 import {notify, notifyBatch} from './publish.js';
 import type {NotifyOptions} from './publish.js';
 import type {
   Broadcast, BroadcastList, Contact, Counts, Device, DeviceRegistration, Email, EmailEvent, FailurePage, Fallback, InboxCounts, InboxItem, Marks,
-  LeaveResult, LiveAccess, LiveAccessResult, LiveState, LiveUpdate, LiveUpdateResult, LogoutResult, MemberChange, MemberCount, Mute, PreferenceOptions,
+  LeaveResult, LiveAccess, LiveAccessResult, LiveAppend, LiveAppendResult, LiveState, LiveUpdate, LiveUpdateResult,
+  LogoutResult, MemberChange, MemberCount, Mute, PreferenceOptions,
   Notification, NotificationStatus, Preferences, PreferencesPatch, Presence, PushSubscription, ReadSelection, Receipt, ScheduledNotification, Session,
   ContactMatches, DiscardResult, KindStats, PauseResult, Sending, Timeline, Unsubscribe, UserId, Workspace,
 } from './schema.js';
@@ -657,6 +660,7 @@ export class Herald {
 
   /**
    * Stores a resource's live update, and sends it to the pages that are watching the resource.
+   * The update replaces the resource's whole list, including any appended messages.
    *
    * Set `version` to make the call safe to retry. Without it, the SDK doesn't retry a request that
    * may have reached the gateway, because the retry could replace a newer update.
@@ -679,7 +683,56 @@ export class Herald {
   }
 
   /**
-   * Allows users to watch a resource, or denies them.
+   * Adds messages to a resource's list, and sends them to the pages that are watching the resource.
+   * The list keeps its newest 512 KiB.
+   *
+   * Every request has an `id`, so a retry adds nothing. Concurrent calls are stored in the order in
+   * which they arrive. To keep a stream in order, use `liveWriter`.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param addition The resource and the messages to add.
+   * @returns The resource's `seq`. A retry reports `duplicate` if an earlier attempt was stored.
+   * @example
+   * ```ts
+   * await herald.appendLive({
+   *   about: 'thread:17',
+   *   append: [{text: 'Fixed, thanks!'}],
+   *   id: 'comment:9',
+   * });
+   * ```
+   */
+  async appendLive(addition: LiveAppend, options?: CallOptions): Promise<LiveAppendResult> {
+    return appendLive(this.#transport, addition, this.#signalOf(options));
+  }
+
+  /**
+   * Creates a writer for a stream of messages, such as the chunks of an AI answer.
+   *
+   * The writer sends the first message at once. It keeps one request in flight, and starts at most
+   * ten a second, each with all waiting messages that fit in 64 KiB. It retries as `appendLive`
+   * does. Always close it, to learn whether everything was stored.
+   *
+   * The API key needs the scope `live`.
+   *
+   * @param about Your name for the resource, such as `answer:42`.
+   * @param options The resource's workspace, the list's `ttl`, and a `signal` that makes the writer fail.
+   * @returns A writer, which makes no request until you write to it.
+   * @example
+   * ```ts
+   * const writer = herald.liveWriter('answer:42');
+   *
+   * for (const chunk of ['It ships ', 'on Monday.']) writer.write(chunk);
+   * await writer.close();
+   * ```
+   */
+  liveWriter(about: Name, options: LiveWriterOptions = {}): LiveWriter {
+    return new LiveWriter(this.#transport, about, options);
+  }
+
+  /**
+   * Allows users to watch a resource, or denies them. A public resource needs no grant, and nobody
+   * is denied it.
    *
    * Allow a user when you serve the page, before you read the page's data. A call with `allow`
    * gives up after five seconds, because a late grant could undo a denial. If it also has `deny`,
@@ -705,7 +758,7 @@ export class Herald {
   }
 
   /**
-   * Gets a resource's live update and its viewers.
+   * Gets a resource's live update or its list of messages, and its viewers.
    *
    * The API key needs the scope `live`.
    *
@@ -718,8 +771,8 @@ export class Herald {
   }
 
   /**
-   * Deletes a resource's live update, and denies all users. For ten seconds, Herald also refuses
-   * new grants for the resource.
+   * Deletes a resource's messages, and denies all users unless it is public. For ten seconds,
+   * Herald also refuses new grants for the resource.
    *
    * The API key needs the scope `live`.
    *

@@ -7,6 +7,7 @@ export type {
 export type {DiscardSelection} from './discard.js';
 export {HeraldError} from './error.js';
 export type {LiveFilter, LiveOptions} from './live.js';
+export type {LiveWriter, LiveWriterOptions} from './live-writer.js';
 export type {NotifyOptions} from './publish.js';
 export type * from './schema.js';
 export type {MuteFilter, MuteOptions, Name, RecallFilter, ScheduleKeyOptions, UpdateFilter} from './things.js';

@@ -1,6 +1,6 @@
 import {HeraldError} from './error.js';
 import {encode} from './json.js';
-import type {LiveAccess, LiveAccessResult, LiveUpdate, LiveUpdateResult} from './schema.js';
+import type {LiveAccess, LiveAccessResult, LiveAppend, LiveAppendResult, LiveUpdate, LiveUpdateResult} from './schema.js';
 import {checkFilter, checkNames} from './things.js';
 import type {Name} from './things.js';
 import type {Transport} from './transport.js';
@@ -37,6 +37,14 @@ export function updateLive(transport: Transport, update: LiveUpdate, signal?: Ab
   if (versioned && !Number.isInteger(update.version)) throw new HeraldError('bad_request', 'version must be an integer');
 
   return transport.send({method: 'POST', path: '/live', body: encode(update), once: !versioned, signal});
+}
+
+export function appendLive(transport: Transport, addition: LiveAppend, signal?: AbortSignal): Promise<LiveAppendResult> {
+  // NaN would be sent as null, and a retry would then add the messages again.
+  const id = addition.id ?? crypto.randomUUID();
+  if (typeof id === 'number' && !Number.isSafeInteger(id)) throw new HeraldError('bad_request', 'id must be a string, a BigInt, or an integer below 2^53');
+
+  return transport.send({method: 'POST', path: '/live', body: encode({...addition, id}), signal});
 }
 
 export async function changeLiveAccess(transport: Transport, access: LiveAccess, signal?: AbortSignal): Promise<LiveAccessResult> {

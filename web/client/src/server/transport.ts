@@ -200,7 +200,7 @@ export function parseObject(text: string): Record<string, unknown> | undefined {
 }
 
 /** Resolves early if the signal is aborted. */
-function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const wake = () => {
       clearTimeout(timer);

@@ -3,6 +3,7 @@ export type { CountFilter, FailureFilter, InboxFilter, LeaveOptions, OptionsFilt
 export type { DiscardSelection } from './discard.js';
 export { HeraldError } from './error.js';
 export type { LiveFilter, LiveOptions } from './live.js';
+export type { LiveWriter, LiveWriterOptions } from './live-writer.js';
 export type { NotifyOptions } from './publish.js';
 export type * from './schema.js';
 export type { MuteFilter, MuteOptions, Name, RecallFilter, ScheduleKeyOptions, UpdateFilter } from './things.js';

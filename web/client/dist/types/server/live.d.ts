@@ -1,4 +1,4 @@
-import type { LiveAccess, LiveAccessResult, LiveUpdate, LiveUpdateResult } from './schema.js';
+import type { LiveAccess, LiveAccessResult, LiveAppend, LiveAppendResult, LiveUpdate, LiveUpdateResult } from './schema.js';
 import type { Name } from './things.js';
 import type { Transport } from './transport.js';
 /** The workspace of a resource, for `getLive` and `deleteLive`. An unknown field is an error. */
@@ -23,6 +23,7 @@ export interface LiveFilter {
     workspace?: Name;
 }
 export declare function updateLive(transport: Transport, update: LiveUpdate, signal?: AbortSignal): Promise<LiveUpdateResult>;
+export declare function appendLive(transport: Transport, addition: LiveAppend, signal?: AbortSignal): Promise<LiveAppendResult>;
 export declare function changeLiveAccess(transport: Transport, access: LiveAccess, signal?: AbortSignal): Promise<LiveAccessResult>;
 /** Returns the query that names one resource. */
 export declare function resourceQuery(about: Name, where: LiveOptions): {

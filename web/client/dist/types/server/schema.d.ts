@@ -1469,7 +1469,7 @@ export interface LiveUpdate {
     about: string | number | bigint;
     /** The resource's workspace. The same name in another workspace, or in none, is another resource. */
     workspace?: string | number | bigint;
-    /** The content: any JSON value of up to 16 KiB. */
+    /** The content: any JSON value of up to 64 KiB. */
     message: unknown;
     /**
      * An integer from 0 to 2^53, such as a row's version. Herald drops the update unless it is higher
@@ -1490,6 +1490,34 @@ export interface LiveUpdateResult {
     seq: number;
     /** Whether the update was dropped, because its `version` wasn't higher than the stored one. */
     stale?: boolean;
+}
+/** An addition to a resource's list of messages. */
+export interface LiveAppend {
+    /** Your name for the resource, such as `thread:17`. */
+    about: string | number | bigint;
+    /** The resource's workspace. The same name in another workspace, or in none, is another resource. */
+    workspace?: string | number | bigint;
+    /** One or more JSON values, of up to 64 KiB together. */
+    append: readonly unknown[];
+    /**
+     * Your own ID for this append, of up to 128 bytes. Herald adds nothing if one of the resource's
+     * last 1,000 appends had it, so you can repeat the whole call. The default is a random ID.
+     */
+    id?: string | number | bigint;
+    /**
+     * How long Herald keeps the whole list, at most 30 days. Without it, the append never shortens
+     * the list's life.
+     */
+    ttl?: Duration;
+}
+/** The result of an append. */
+export interface LiveAppendResult {
+    /** Always `true`. */
+    ok: boolean;
+    /** The number of the resource's newest update or append. Compare it only for equality. */
+    seq: number;
+    /** Whether nothing was added, because an earlier append had the same `id`. */
+    duplicate?: boolean;
 }
 /** A change to who may watch a resource. It needs `allow`, `deny` or both. */
 export interface LiveAccess {
@@ -1530,8 +1558,12 @@ export interface LiveAccessResult {
 export interface LiveState {
     /** The number of the stored update, or 0 if there is none. */
     seq: number;
-    /** The message of the stored update, if there is one. */
+    /** The message of the stored update. It is absent if there is none, or if the list has appends. */
     message?: unknown;
+    /** The whole list, oldest first, once it has appends. */
+    messages?: unknown[];
+    /** Whether the list has lost its beginning, because it grew beyond 512 KiB. */
+    trimmed?: boolean;
     /** Who is watching, among the users whose grant has `viewers`. */
     viewers: LiveViewers;
 }

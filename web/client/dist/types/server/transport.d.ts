@@ -58,3 +58,5 @@ export declare class Transport {
     send<T>(call: Call<T>): Promise<T>;
 }
 export declare function parseObject(text: string): Record<string, unknown> | undefined;
+/** Resolves early if the signal is aborted. */
+export declare function sleep(ms: number, signal?: AbortSignal): Promise<void>;
