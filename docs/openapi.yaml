@@ -4938,9 +4938,9 @@ paths:
           in: query
           allowEmptyValue: true
           description: |
-            Sends only the text of one resource, as described above. It needs no value, and exactly
-            one `watch`. Otherwise the request gets a 400.
-          schema: { type: string }
+            Sends only the text of one resource, as described above. Send it without a value, or set
+            it to `1` or `true`. It needs exactly one `watch`, or the request gets a 400.
+          schema: { type: boolean }
       responses:
         '200':
           description: The event stream. It lasts until the connection closes.
@@ -7690,9 +7690,9 @@ components:
       in: query
       allowEmptyValue: true
       description: |
-        Connects without a user, to watch the live resources that `HERALD_LIVE_PUBLIC` lists. It
-        needs no value. Herald then ignores credentials, and allows any origin. Missing credentials
-        alone never make a visitor.
+        Connects without a user, to watch the live resources that `HERALD_LIVE_PUBLIC` lists. Send
+        it without a value, or set it to `1` or `true`. Herald then ignores credentials, and allows
+        any origin. Missing credentials alone never make a visitor.
 
         A visitor gets no notifications, and can send only `watch`, `unwatch` and `ping` frames. A
         private resource is `denied`. These limits cause a 429 or 503, after which you can retry:
@@ -7701,7 +7701,7 @@ components:
         - Visitors have their own allowance of `HERALD_CONNECT_RATE`.
         - An IP address, or an IPv6 /64, can have `HERALD_MAX_CONNECTIONS_PER_ADDRESS` visitors on a
           node, and has one user's request limit.
-      schema: { type: string }
+      schema: { type: boolean }
     MutedThing:
       name: about
       in: path
@@ -10884,13 +10884,14 @@ components:
     HelloFrame:
       description: |
         The first frame of every connection. It has the current state of the user's inbox. A visitor
-        has no inbox, so their frame has `visitor`, and no `userId` or `ticket`.
+        has no inbox, so their frame has `visitor`, no `userId` or `ticket`, and 0 for the positions
+        and counts.
       type: object
-      required: [type, last, read, unread, unseen, ping]
+      required: [type, connectionId, last, read, unread, unseen, ping]
       anyOf:
         - title: For a user
-          required: [userId, connectionId]
-          properties: { userId: {}, connectionId: {} }
+          required: [userId]
+          properties: { userId: {} }
         - title: For a visitor
           required: [visitor]
           properties: { visitor: {} }
@@ -11434,6 +11435,7 @@ components:
             - bad_request
             - conflict
             - draining
+            - forbidden
             - foreign_sessions
             - header_too_large
             - idempotency_in_progress
