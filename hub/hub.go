@@ -26,18 +26,20 @@ var (
 	ErrDraining = errors.New("hub: draining")                          // 4101
 	ErrFull     = errors.New("hub: too many connections on this node") // 4103
 	ErrTooMany  = errors.New("hub: too many connections of this user") // 4004
+	ErrCrowded  = errors.New("hub: too many visitors of this address") // 4103
 	ErrRevoked  = errors.New("hub: session revoked while connecting")  // 4002
 )
 
 // Options configures a Hub. The zero value works.
 type Options struct {
-	QueueBytes  int           // bytes that may be queued for one socket; default 256 KiB
-	Ping        time.Duration // interval of pings to a socket; default 25 s
-	MaxPerUser  int           // sockets of one user on this node; default 20, negative: no limit
-	RefuseNew   bool          // refuse a user's socket over MaxPerUser; default: it replaces the least recently heard one
-	MaxSockets  int           // sockets on this node; default no limit
-	CloseWithin time.Duration // how long a peer may take to answer a close; default 2 s
-	Log         *slog.Logger  // default: nothing is logged
+	QueueBytes    int           // bytes that may be queued for one socket; default 256 KiB
+	Ping          time.Duration // interval of pings to a socket; default 25 s
+	MaxPerUser    int           // sockets of one user on this node; default 20, negative: no limit
+	RefuseNew     bool          // refuse a user's socket over MaxPerUser; default: it replaces the least recently heard one
+	MaxPerAddress int           // visitors of one address on this node; default no limit
+	MaxSockets    int           // sockets on this node; default no limit
+	CloseWithin   time.Duration // how long a peer may take to answer a close; default 2 s
+	Log           *slog.Logger  // default: nothing is logged
 
 	// OnGap is called when a user's live sockets lack a message that only the log
 	// has. A repair must follow: read the log after Position, call Backfill, then
@@ -83,10 +85,11 @@ type Hub struct {
 
 	bursts sync.Pool // of Burst
 
-	sockets atomic.Int64 // joined and not yet left
-	stats   stats
-	revoked recent.Map[string, time.Time] // session handle → when it was revoked
-	fans    sync.WaitGroup
+	sockets  atomic.Int64 // joined and not yet left
+	visitors atomic.Int64 // those of them without a user
+	stats    stats
+	revoked  recent.Map[string, time.Time] // session handle → when it was revoked
+	fans     sync.WaitGroup
 
 	pauses   atomic.Uint32             // calls of Pause so far
 	pausedAt atomic.Pointer[time.Time] // of the last call; nil before the first
@@ -99,9 +102,10 @@ type Hub struct {
 const shards = 64
 
 type shard struct {
-	mu    sync.RWMutex
-	users map[string]*user // guarded by mu
-	_     [32]byte         // pads a shard to a cache line, 64 bytes
+	mu       sync.RWMutex
+	users    map[string]*user // guarded by mu
+	visitors map[string]*user // guarded by mu: by address; only all reads it, so visitors get nothing that users get
+	_        [24]byte         // pads a shard to a cache line, 64 bytes
 }
 
 // user is one user's sockets on this node.
@@ -153,6 +157,7 @@ func New(o Options) *Hub {
 	}
 	for i := range h.shards {
 		h.shards[i].users = make(map[string]*user)
+		h.shards[i].visitors = make(map[string]*user)
 	}
 	h.bursts.New = func() any { return o.Burst() }
 	h.wheel = newWheel()
@@ -204,7 +209,7 @@ func (h *Hub) appendLocked(c *Cork, u *user, k kind, m notify.Frame) bool {
 
 // encodings caches the bytes of one message, or of several as one piece, for each
 // framing in use.
-type encodings [3]struct {
+type encodings [4]struct {
 	framing Framing
 	bytes   []byte
 }
@@ -432,10 +437,12 @@ func (h *Hub) all() []*Socket {
 	for i := range h.shards {
 		sh := &h.shards[i]
 		sh.mu.RLock()
-		for _, u := range sh.users {
-			u.mu.Lock()
-			list = append(list, u.sockets...)
-			u.mu.Unlock()
+		for _, users := range []map[string]*user{sh.users, sh.visitors} {
+			for _, u := range users {
+				u.mu.Lock()
+				list = append(list, u.sockets...)
+				u.mu.Unlock()
+			}
 		}
 		sh.mu.RUnlock()
 	}

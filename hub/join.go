@@ -18,6 +18,9 @@ import (
 // 4004, unless Options.RefuseNew is set. So sockets whose clients are gone lock no one out.
 // The limits are per node, which saves a round trip.
 func (h *Hub) Join(s *Socket, authenticated time.Time) error {
+	if s.Visitor {
+		return h.addVisitor(s)
+	}
 	replaced, err := h.add(s, authenticated)
 	if err != nil {
 		return err
@@ -116,7 +119,11 @@ func (h *Hub) Leave(s *Socket) {
 	if !h.remove(s) {
 		return
 	}
-	h.o.OnChange(s.UserID)
+	if s.Visitor {
+		h.visitors.Add(-1)
+	} else {
+		h.o.OnChange(s.UserID)
+	}
 	if h.sockets.Add(-1) == 0 && h.draining.Load() {
 		h.signalEmpty()
 	}
@@ -140,7 +147,9 @@ func (h *Hub) remove(s *Socket) bool {
 	u.sockets[len(u.sockets)-1] = nil
 	u.sockets = u.sockets[:len(u.sockets)-1]
 	s.cutLocked()
-	if len(u.sockets) == 0 {
+	if len(u.sockets) == 0 && s.Visitor {
+		delete(sh.visitors, s.UserID)
+	} else if len(u.sockets) == 0 {
 		delete(sh.users, s.UserID)
 		h.unpauseLocked(u) // a repair may be waiting for the fanout
 	}
