@@ -17,15 +17,18 @@ import (
 
 // reply has the fields of every frame and response that the tests look at.
 type reply struct {
-	Type, About, Workspace, Error string
-	Seq, Prev, ExpiresIn, RetryIn int64
-	Message                       json.RawMessage
-	Denied, Stale                 bool
-	Refused, Users, Features      []string
-	Count                         int
-	Digest                        int64
-	Viewers                       viewers
-	Frames                        []reply
+	Type, About, Workspace, Error      string
+	Seq, Prev, ExpiresIn, RetryIn      int64
+	Message, Append                    json.RawMessage
+	Messages                           []json.RawMessage
+	Last                               int64
+	Reset, Trimmed, Duplicate, Visitor bool
+	Denied, Stale                      bool
+	Refused, Users, Features           []string
+	Count                              int
+	Digest                             int64
+	Viewers                            viewers
+	Frames                             []reply
 
 	text string // of a frame
 }
@@ -73,8 +76,9 @@ func call(t *testing.T, g *apptest.Gateway, method, path, body string) (r reply)
 }
 
 type page struct {
-	t    *testing.T
-	conn *websocket.Conn
+	t     *testing.T
+	conn  *websocket.Conn
+	hello reply
 }
 
 func open(t *testing.T, g *apptest.Gateway, userID string) *page {
@@ -86,14 +90,22 @@ func open(t *testing.T, g *apptest.Gateway, userID string) *page {
 func dial(t *testing.T, url, userID string) *page {
 	t.Helper()
 
-	conn, _, err := websocket.Dial(t.Context(), url+"/ws?token="+gatewaytest.UserToken(userID), nil) //nolint:bodyclose // Dial closes it
+	return dialURL(t, url+"/ws?token="+gatewaytest.UserToken(userID))
+}
+
+func dialURL(t *testing.T, url string) *page {
+	t.Helper()
+
+	conn, _, err := websocket.Dial(t.Context(), url, nil) //nolint:bodyclose // Dial closes it
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.CloseNow() })
 
-	p := &page{t, conn}
-	p.next("hello")
+	conn.SetReadLimit(1 << 20)
+
+	p := &page{t: t, conn: conn}
+	p.hello = p.next("hello")
 
 	return p
 }

@@ -11,7 +11,8 @@ end
 
 -- An update is stored as "<seq> <prev> <version> <expiry second> <size> <message>", and its version may be empty. Returns
 -- the first three as text, the next two as numbers, and the message's offset. The seq is '0' if nothing is stored.
--- The expiry has a leading zero if the update has no ttl, and the last result is then the offset of its other digits.
+-- The expiry has a leading zero if the update has no ttl, and the next result is then the offset of its other digits.
+-- The last result is true if there is no message, which means that the messages are in the resource's list.
 -- Release 0.14.0 has stored the version -0 with its sign.
 local function updateIn(key)
   local head = redis.call('GETRANGE', key, '0', '79') or ''
@@ -19,7 +20,7 @@ local function updateIn(key)
   if not seq then
     return '0', '0', '', 0, 0
   end
-  return seq, prev, version, expiry + 0, size + 0, offset, zero ~= '' and offset - #size - #expiry - 2
+  return seq, prev, version, expiry + 0, size + 0, offset, zero ~= '' and offset - #size - #expiry - 2, offset == #head
 end
 
 -- Returns the Unix second by which something that lasts for `life` ms has expired. It is rounded up by at most a

@@ -7,12 +7,12 @@
 
 local ids, members = usersFrom(3)
 local epoch = scoresOf({})
-local refusal = int(-now - REFUSAL_MS)
+local refusal = -now - REFUSAL_MS
 
 if #ids == 0 then
   local _, _, _, expiry, size = updateIn(updateKey)
-  redis.call('UNLINK', updateKey, grantsKey, viewersKey, leasesKey)
-  redis.call('ZADD', grantsKey, refusal, EVERYBODY)
+  redis.call('UNLINK', unpack(KEYS))
+  redis.call('ZADD', grantsKey, int(refusal), EVERYBODY)
   newEpoch(epoch, 0, ids)
 
   local reply = finish(REFUSAL_MS, 0)
@@ -22,12 +22,7 @@ end
 
 removeEnded()
 
-local refusals = {}
-for i, member in ipairs(members) do
-  refusals[2 * i - 1], refusals[2 * i] = refusal, member
-end
-
-redis.call('ZADD', grantsKey, unpack(refusals))
+redis.call('ZADD', grantsKey, unpack(scored(members, refusal)))
 redis.call('ZREM', viewersKey, unpack(ids))
 redis.call('ZREM', leasesKey, unpack(ids))
 newEpoch(epoch, epoch, ids)

@@ -14,6 +14,14 @@ var (
 		Name: "live:{<resource>}:update", Type: keyschema.String, Ends: keyschema.AfterTime,
 		Doc: "the newest [live update](live.md) of a resource; lasts for its `ttl`",
 	})
+	listFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:list", Type: keyschema.List, Ends: keyschema.AfterTime,
+		Doc: "the newest 512 KiB of a resource that has [appends](streams.md); lasts as long as its update",
+	})
+	idsFamily = keyschema.Declare(keyschema.Family{
+		Name: "live:{<resource>}:ids", Type: keyschema.List, Ends: keyschema.AfterTime,
+		Doc: "hashes of the IDs of its last 1,000 appends; lasts as long as the list, or a minute after a plain update",
+	})
 	grantsFamily = keyschema.Declare(keyschema.Family{
 		Name: "live:{<resource>}:grants", Type: keyschema.ZSet, Ends: keyschema.AfterTime,
 		Doc: "hashes of the users who are allowed or refused, by when that ends; lasts as long as the longest grant",
@@ -52,7 +60,9 @@ var (
 // RemoveAll deletes all live data from a server that no gateway is using, whatever its key prefix. A restore calls it,
 // because a backup may hold grants that have been denied since.
 func RemoveAll(ctx context.Context, server redisx.Commands) error {
-	families := []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, nodesFamily, markFamily, ledgerFamily, indexFamily}
+	families := []*keyschema.Family{
+		updateFamily, listFamily, idsFamily, grantsFamily, viewersFamily, leasesFamily, nodesFamily, markFamily, ledgerFamily, indexFamily,
+	}
 
 	for cursor := uint64(0); ; {
 		keys, next, err := redisx.Scan(ctx, server, cursor, "*live*", 1000)

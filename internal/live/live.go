@@ -1,5 +1,6 @@
-// Package live stores live resources: the newest update of each, the grants of the users who may watch it, and its
-// viewers. The backend's routes write them, and package watch reads them for the pages on this node.
+// Package live stores live resources: the list of each, the grants of the users who may watch it, and its viewers.
+// A plain update replaces the list, and an append extends it. The backend's routes write resources, and package watch
+// reads them for the pages on this node.
 //
 // All keys of a resource are in one hash slot, so one script changes it and announces the change on its channel. The
 // cost of an update does not depend on the number of viewers.
@@ -23,6 +24,7 @@ import (
 
 	"herald/internal/notify"
 	"herald/internal/pubsub"
+	"herald/internal/redis/keyschema"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
 )
@@ -36,16 +38,25 @@ var lua = &redisx.Lua{Name: "live", Files: luaFiles, Defaults: redisx.Settings{
 	"MAX_RENEW_MS":   int(MaxRenewInterval.Milliseconds()),
 	"SHORT_LEASE_MS": int(shortLease.Milliseconds()),
 	"LONG_LEASE_MS":  int(longLease.Milliseconds()),
+	"LIST_BYTES":     MaxListBytes,
+	"ENTRY_BYTES":    EntryBytes,
 	"ADMIT":          "local admit", // see Store.limitedScript
 }}
 
-// Options configures a Store. All fields are required.
+// A list keeps its newest MaxListBytes, in which each request counts as its JSON and EntryBytes.
+const (
+	MaxListBytes = 512 << 10
+	EntryBytes   = 100
+)
+
+// Options configures a Store. All fields except Public are required.
 type Options struct {
 	Keys     redisx.Keyspace
 	Timeout  time.Duration // of one call to Redis
 	Bus      *pubsub.Bus
 	Replicas *redisx.Replicas
 	Limiter  *limiter.Limiter // of updates and grants, by API key
+	Public   Public
 	// MemoryLimit returns how many bytes live data may take, or 0 for no limit.
 	MemoryLimit func(context.Context) int64
 	// AllHaveAbility reports whether all other nodes have announced Ability.
@@ -75,7 +86,7 @@ func New(rdb redisx.Commands, o Options) *Store {
 	s.lease.current.Store(&renewal{})
 	s.DoubtViewers() // which names the first lease
 	s.batches = redisx.Group[*Update]{
-		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: (*Update).size,
+		MaxItems: maxBatch, MaxWeight: maxBatchBytes, Weight: func(u *Update) int { return len(u.Message) },
 		MaxWait: o.Timeout, Blocked: o.Replicas.Delay, Patient: true, Send: s.publishBatch,
 	}
 
@@ -112,12 +123,12 @@ func (s *Store) call(tag string, userIDs []string, args ...any) redisx.Call {
 		args = append(args, userID)
 	}
 
-	keys := s.o.Keys
-
-	return redisx.Call{
-		Keys: []string{updateFamily.Key(keys, tag), grantsFamily.Key(keys, tag), viewersFamily.Key(keys, tag), leasesFamily.Key(keys, tag)},
-		Args: args,
+	var keys []string
+	for _, family := range []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, listFamily, idsFamily} {
+		keys = append(keys, family.Key(s.o.Keys, tag))
 	}
+
+	return redisx.Call{Keys: keys, Args: args}
 }
 
 // run runs a script once.

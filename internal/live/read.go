@@ -16,7 +16,9 @@ const MaxReadUsers = 500
 
 // Snapshot is a resource at one moment.
 type Snapshot struct {
-	Message               // the stored update; its Seq is 0 if there is none
+	Epoch   int64
+	Seq     int64         // of the newest entry; 0 if there is none
+	List    []Message     // all entries, or only those that follow the seq that the caller has
 	Grants  []Grant       // one for each user who was asked about
 	Viewers *Viewers      // nil if none of those users is a viewer
 	Term    Term          // in which the viewers' leases were written
@@ -39,20 +41,27 @@ type Viewers struct {
 	Stable time.Duration `json:"-"`
 }
 
-// Get returns a resource's update and its viewers.
+// Get returns a resource's list and its viewers.
 func (s *Store) Get(ctx context.Context, tag string) (Snapshot, error) {
-	return s.read(ctx, tag, nil, 0)
+	return s.read(ctx, tag, nil, 0, "get")
 }
 
-// Read subscribes this node to a resource, and then returns its update and some users' grants. Each of these users who is a
-// viewer gets a new lease. The update's text is left out if its seq is have.
+// Read subscribes this node to a resource, and then returns its list and some users' grants. Each of these users who is a
+// viewer gets a new lease. The entries up to have are left out if the list has all that follow it.
 func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
 	err := s.o.Bus.FollowResource(ctx, tag)
 	if err != nil {
 		return Snapshot{}, err
 	}
 
-	snapshot, err := s.read(ctx, tag, userIDs, have)
+	public := s.o.Public.Has(ThingOf(tag))
+
+	var mode string
+	if public {
+		mode = "public"
+	}
+
+	snapshot, err := s.read(ctx, tag, userIDs, have, mode)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -61,7 +70,9 @@ func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int
 	var grants []*Grant
 
 	for i := range snapshot.Grants {
-		if grant := &snapshot.Grants[i]; grant.Left == 0 {
+		if grant := &snapshot.Grants[i]; grant.Left == 0 && public {
+			*grant = PublicGrant
+		} else if grant.Left == 0 {
 			denied = append(denied, userIDs[i])
 			grants = append(grants, grant)
 		}
@@ -78,7 +89,7 @@ func (s *Store) Read(ctx context.Context, tag string, userIDs []string, have int
 	return snapshot, nil
 }
 
-func (s *Store) read(ctx context.Context, tag string, userIDs []string, have int64) (Snapshot, error) {
+func (s *Store) read(ctx context.Context, tag string, userIDs []string, have int64, mode string) (Snapshot, error) {
 	term := s.recentTerm(ctx)
 
 	length := shortLease
@@ -86,7 +97,7 @@ func (s *Store) read(ctx context.Context, tag string, userIDs []string, have int
 		length = longLease
 	}
 
-	call := s.call(tag, userIDs, have, len(userIDs) == 0, length.Milliseconds(), term.Death)
+	call := s.call(tag, userIDs, have, mode, length.Milliseconds(), term.Death)
 
 	reply, err := s.run(ctx, readScript, call).Slice()
 	if err != nil {
@@ -97,19 +108,23 @@ func (s *Store) read(ctx context.Context, tag string, userIDs []string, have int
 	now := numbers[0]
 	until := func(ms int64) time.Duration { return time.Duration(max(ms-now, 0)) * time.Millisecond }
 
-	snapshot := Snapshot{Kind: Updated, Epoch: numbers[1], Seq: numbers[2], Prev: numbers[3], Term: term}
-	snapshot.Text, _ = reply[1].(string)
-	snapshot.Life = time.Duration(numbers[6]) * time.Millisecond
+	snapshot := Snapshot{Epoch: numbers[1], Seq: numbers[2], Term: term}
+	snapshot.Life = time.Duration(numbers[5]) * time.Millisecond
 
-	s.ledger.replace(numbers[7:])
-	s.mark(ctx, s.appendMark(nil, ThingOf(tag), numbers[7:]))
+	s.ledger.replace(numbers[6:])
+	s.mark(ctx, s.appendMark(nil, ThingOf(tag), numbers[6:]))
+
+	for _, entry := range listOf[string](reply[1]) {
+		message, _ := ParseMessage(entry) // update.lua has written it
+		snapshot.List = append(snapshot.List, message)
+	}
 
 	for _, score := range listOf[int64](reply[2]) {
 		snapshot.Grants = append(snapshot.Grants, Grant{Left: until(score / 2), Viewer: score%2 == 1, RetryIn: until(-score)})
 	}
 
-	if count := numbers[4]; count >= 0 {
-		snapshot.Viewers = &Viewers{Count: int(count), Users: listOf[string](reply[3]), Stable: until(numbers[5])}
+	if count := numbers[3]; count >= 0 {
+		snapshot.Viewers = &Viewers{Count: int(count), Users: listOf[string](reply[3]), Stable: until(numbers[4])}
 	}
 
 	return snapshot, nil
@@ -129,6 +144,7 @@ func listOf[T any](reply any) []T {
 // The kinds of Message.
 const (
 	Updated        = "u"
+	Appended       = "l"
 	Expiring       = "e" // follows an update whose ttl ends soon
 	AccessChanged  = "a"
 	ViewersChanged = "v"
@@ -140,8 +156,11 @@ type Message struct {
 	Epoch int64
 	Seq   int64
 	Prev  int64  // the seq before an update, or the epoch before a change of access
-	Text  string // an update's JSON, its ttl in ms, or the users whose access has changed, one on each line
+	Text  string // the JSON of a message or of an append's array, a ttl in ms, or the users whose access has changed, one on each line
 }
+
+// Continues reports whether an entry extends a list that has earlier entries.
+func (m Message) Continues() bool { return m.Kind == Appended && m.Prev != 0 }
 
 // ParseMessage parses a message from a resource's channel. The result shares the payload's memory.
 func ParseMessage(payload string) (m Message, ok bool) {

@@ -1,10 +1,10 @@
--- Reads a resource's update and some users' grants at one moment. Those of the users who are viewers get a new lease, and
--- an update without a ttl is kept for longer if any of them has a grant.
+-- Reads a resource's list and some users' grants at one moment. Those of the users who are viewers get a new lease, and
+-- an update without a ttl is kept for longer if any of them has a grant, or if it is public.
 --
--- ARGV  3 the seq whose message the caller does not need; 4 1 to list the viewers even if none of the users is one;
---       5 the length of a new lease in ms; 6 when a node last died, in Unix ms
--- Reply {now, epoch, seq, prev, number of viewers or -1, end of the first lease, ms until the update's ttl ends or 0,
---       the update's footprints before and after}, the message or '', the users' scores, and the first viewers
+-- ARGV  3 the seq up to which the caller has the list; 4 'public', or 'get' to list the viewers even if none of the users
+--       is one; 5 the length of a new lease in ms; 6 when a node last died, in Unix ms
+-- Reply {now, epoch, seq, number of viewers or -1, end of the first lease, ms until the update's ttl ends or 0,
+--       the update's footprints before and after}, the entries, the users' scores, and the first viewers
 --#include viewers.lua
 --#settings DEFAULT_TTL_MS SHORT_LEASE_MS LONG_LEASE_MS
 
@@ -15,14 +15,39 @@ local MIN_EXTENSION_MS = 150000 -- with the rounding of the expiry, a read leave
 local ids, members = usersFrom(7)
 local epoch, scores = scoresOf(members)
 
-local seq, prev, _, expiry, size, offset, expiryAt = updateIn(updateKey)
-local message = offset and seq ~= ARGV[3] and redis.call('GETRANGE', updateKey, offset, -1) or ''
+local seq, prev, _, expiry, size, offset, expiryAt, isList = updateIn(updateKey)
+
+-- Returns the entries that follow a seq, or all of them if the list lacks some of those.
+local function entriesAfter(have)
+  if seq == have or not offset then
+    return {}
+  elseif not isList then
+    return {'u 0 ' .. seq .. ' ' .. prev .. ' ' .. redis.call('GETRANGE', updateKey, offset, -1)}
+  elseif have == '0' then
+    return redis.call('LRANGE', listKey, 0, -1)
+  end
+
+  local count, tail = 1
+  repeat
+    count = count * 8
+    tail = redis.call('LRANGE', listKey, -count, -1)
+    for i = #tail, 1, -1 do
+      if string.match(tail[i], '^l 0 %d+ (%d+)') == have then
+        return redis.call('LRANGE', listKey, i - #tail - 1, -1)
+      end
+    end
+  until #tail < count
+
+  return tail
+end
+
+local entries = entriesAfter(ARGV[3])
 
 -- The shards of a Cluster have different clocks, so a new lease must begin after the death by both.
 local death = tonumber(ARGV[6])
 local leaseEnd = int(math.max(now, death + 1) + ARGV[5])
 
-local leases, viewers, watched = {}, {}, false
+local leases, viewers, watched = {}, {}, ARGV[4] == 'public'
 for i, score in ipairs(scores) do
   watched = watched or score > 2 * now + 1
 
@@ -40,6 +65,10 @@ local function extendUpdate()
   redis.call('PEXPIRE', updateKey, DEFAULT_TTL_MS) -- this write comes first, for a full Redis
   redis.call('SETRANGE', updateKey, expiryAt, int(second))
   newExpiry = second
+  if isList then
+    redis.call('PEXPIRE', listKey, DEFAULT_TTL_MS)
+    redis.call('PEXPIRE', idsKey, DEFAULT_TTL_MS)
+  end
 end
 
 if offset and not expiryAt then
@@ -86,10 +115,10 @@ local function renewViewers()
   count = redis.call('ZCOUNT', leasesKey, '(' .. int(now), '+inf')
 end
 
-if ARGV[4] == '1' then
+if ARGV[4] == 'get' then
   renewViewers()
 elseif #leases > 0 then
   pcall(renewViewers)
 end
 
-return {{now, epoch, seq + 0, prev + 0, count, firstEnd, life, expiry, size, newExpiry, size}, message, scores, listed}
+return {{now, epoch, seq + 0, count, firstEnd, life, expiry, size, newExpiry, size}, entries, scores, listed}

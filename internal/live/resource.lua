@@ -1,13 +1,13 @@
 -- What the scripts about one resource's access share.
 --
--- KEYS  the update, the grants, the viewers, and the viewers' leases
+-- KEYS  the update, the grants, the viewers, the viewers' leases, the list, and the IDs of its appends
 -- ARGV  1 PUBLISH or SPUBLISH; 2 the resource's channel; then the script's own arguments, and last the users' IDs
 --
 -- The grants are a sorted set. Its members are hashes, so that an erased user's ID is not left in it. The score of a grant
 -- is twice its end in Unix ms, plus one if the user is a viewer. The score of a refusal is minus its end.
 --#include common.lua
 
-local updateKey, grantsKey, viewersKey, leasesKey = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+local updateKey, grantsKey, viewersKey, leasesKey, listKey, idsKey = unpack(KEYS)
 
 local EPOCH = '!epoch' -- its score is the time of the last denial, or of the set's creation, in µs
 local EVERYBODY = '!all' -- its score is a refusal for all users
@@ -31,6 +31,15 @@ local function scoresOf(members)
     scores[i] = everybody < -now and math.min(own, everybody) or own
   end
   return tonumber(found[1] or 0), scores
+end
+
+-- Returns the arguments of ZADD that give some members the same score.
+local function scored(members, score)
+  local args, text = {}, int(score)
+  for i, member in ipairs(members) do
+    args[2 * i - 1], args[2 * i] = text, member
+  end
+  return args
 end
 
 local function announce(text)

@@ -3,6 +3,8 @@ package live
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -30,13 +32,18 @@ type Update struct {
 
 	Decision limiter.Decision
 	Seq      int64 // of the update that is stored now
-	Stale    bool  // the stored update has the same version or a higher one, and was kept
+	Stale    bool  // nothing has changed, because of the update's version or the append's ID
 
 	err error
 }
 
-// size returns the memory that the update takes in Redis. Its allocator rounds up by as much as a quarter.
+// size returns the memory that the update takes in Redis. Its allocator rounds up by as much as a quarter. For
+// an append it returns what the list's keys take besides its entries.
 func (u *Update) size() int {
+	if u.Append {
+		return 600 + 5*(len(u.About)+len(u.Workspace))
+	}
+
 	return 200 + 3*(len(u.About)+len(u.Workspace)) + len(u.Message)*5/4
 }
 
@@ -209,6 +216,20 @@ func (r *updateRow) Value(name string) string {
 		return updateFamily.Key(r.keys, r.tag)
 	case "grants":
 		return grantsFamily.Key(r.keys, r.tag)
+	case "list":
+		return listFamily.Key(r.keys, r.tag)
+	case "ids":
+		return idsFamily.Key(r.keys, r.tag)
+	case "appends":
+		return redisx.Flag(r.Append)
+	case "id":
+		if r.ID == "" {
+			return ""
+		}
+
+		hash := sha256.Sum256([]byte(r.ID))
+
+		return hex.EncodeToString(hash[:8])
 	case "channel":
 		return r.channel
 	case "ttl":
@@ -241,7 +262,9 @@ func (s *Store) awaitReplicas(ctx context.Context, keys []string) error {
 // Response returns the body of the response to an update that has succeeded.
 func (u *Update) Response() []byte {
 	body := strconv.AppendInt(append(make([]byte, 0, 64), `{"ok":true,"seq":`...), u.Seq, 10)
-	if u.Stale {
+	if u.Stale && u.Append {
+		body = append(body, `,"duplicate":true`...)
+	} else if u.Stale {
 		body = append(body, `,"stale":true`...)
 	}
 

@@ -6,15 +6,6 @@ local function unlockViewers()
   redis.call('ZREM', leasesKey, '')
 end
 
--- Returns the arguments of ZADD that give some users the same score.
-local function scored(ids, score)
-  local args, text = {}, int(score)
-  for i, id in ipairs(ids) do
-    args[2 * i - 1], args[2 * i] = text, id
-  end
-  return args
-end
-
 -- Makes both keys expire with the last lease.
 local function expireViewers()
   local last = redis.call('ZRANGE', leasesKey, -1, -1, 'WITHSCORES')[2]

@@ -113,9 +113,11 @@ func emptyLabel(name string) error {
 	return &FieldError{Field: name, Problem: "must not be empty or null, and nothing was changed"}
 }
 
-func checkLabel(name, value string) error {
-	if len(value) > MaxAboutBytes || !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl) {
-		return &FieldError{Field: name, Problem: fmt.Sprintf("must be at most %d bytes of UTF-8 without control characters", MaxAboutBytes)}
+func checkLabel(name, value string) error { return checkText(name, value, MaxAboutBytes) }
+
+func checkText(name, value string, most int) error {
+	if len(value) > most || !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl) {
+		return &FieldError{Field: name, Problem: fmt.Sprintf("must be at most %d bytes of UTF-8 without control characters", most)}
 	}
 
 	return nil

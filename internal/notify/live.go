@@ -11,8 +11,11 @@ import (
 
 // The limits of live resources.
 const (
-	MaxUpdateBytes = 16 << 10 // bytes in the message of a live update
-	MaxWatches     = 50       // resources that one connection watches
+	MaxUpdateBytes = 64 << 10 // bytes in the message of a live update, or in an append
+	MaxWatches     = 200      // resources that one connection watches
+
+	maxLiveName = 255 // bytes in a live resource's about
+	maxAppendID = 128 // bytes
 
 	maxVersion   = 1 << 53
 	maxUpdateTTL = 30 * 24 * time.Hour
@@ -28,20 +31,21 @@ type LiveUpdate struct {
 	Message string        // JSON
 	Version string        // a decimal integer; "" if there is none
 	TTL     time.Duration // 0 if there is none
+	Append  bool          // Message is an array of messages that extend the list
+	ID      string        // of an append; "" if there is none
 }
 
 // ParseLiveUpdate parses and validates the body of POST /live. Its errors are *FieldError.
 func ParseLiveUpdate(body []byte) (LiveUpdate, error) {
 	var u LiveUpdate
 
-	err := u.parse(body, []string{fieldMessage, "version", "ttl"}, func(name string, value []byte) (err error) {
-		switch {
-		case name == fieldMessage && len(value) > MaxUpdateBytes:
-			return &FieldError{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(value), MaxUpdateBytes), Size: true}
-		case name == fieldMessage:
-			u.Message = string(value)
-			return checkMessage(value)
-		case name == "version":
+	err := u.parse(body, []string{fieldMessage, "append", "id", "version", "ttl"}, func(name string, value []byte) (err error) {
+		switch name {
+		case fieldMessage, "append":
+			err = u.parseContent(value, name == "append")
+		case "id":
+			u.ID, err = parseKey(value, maxAppendID)
+		case "version":
 			var version int64
 			version, err = parseSequence(value)
 			u.Version = strconv.FormatInt(version, 10)
@@ -51,11 +55,43 @@ func ParseLiveUpdate(body []byte) (LiveUpdate, error) {
 
 		return err
 	})
-	if err != nil {
+
+	switch {
+	case err != nil:
 		return u, err
+	case u.Append && u.Version != "":
+		return u, &FieldError{Field: "version", Problem: "cannot be combined with append; use id to make a retry safe"}
+	case !u.Append && u.ID != "":
+		return u, &FieldError{Field: "id", Problem: "needs append; use version to order plain updates"}
 	}
 
 	return u, requireField(fieldMessage, u.Message != "")
+}
+
+// parseContent parses the field message, or the field append.
+func (u *LiveUpdate) parseContent(value []byte, isAppend bool) error {
+	if u.Message != "" {
+		return errors.New("cannot be used here: send either message or append")
+	}
+	if len(value) > MaxUpdateBytes {
+		return &FieldError{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(value), MaxUpdateBytes), Size: true}
+	}
+
+	u.Message, u.Append = string(value), isAppend
+	if !isAppend {
+		return checkMessage(value)
+	}
+
+	count := 0
+	err := elements(value, func(_ int, message []byte) error {
+		count++
+		return checkMessage(message)
+	})
+	if count == 0 {
+		return errors.New("must be an array of one or more messages")
+	}
+
+	return err
 }
 
 // LiveAccess is the body of POST /live/access.
@@ -132,6 +168,24 @@ func ParseWatches(body []byte) (watches []Watch, _ error) {
 	return watches, nil
 }
 
+// ParseWatchQuery parses the query parameters watch and workspace of a stream. Its errors are *FieldError.
+func ParseWatchQuery(abouts, workspaces []string) (watches []Watch, _ error) {
+	if len(abouts) > MaxWatches {
+		return nil, inside("watch", errTooManyWatches)
+	}
+
+	for _, about := range abouts {
+		thing, err := ParseThingQuery([]string{about}, workspaces)
+		if err != nil {
+			return nil, inside("watch", err)
+		}
+
+		watches = append(watches, Watch{Thing: thing})
+	}
+
+	return watches, nil
+}
+
 var errTooManyWatches = fmt.Errorf("a connection can watch at most %d resources", MaxWatches)
 
 // parseWatch parses a watch or unwatch frame, or an entry of a stream's body. It ignores unknown fields.
@@ -164,7 +218,7 @@ func (t *Thing) parse(object []byte, known []string, other func(name string, val
 		case isNull(value) && name != fieldMessage:
 			return nil
 		case name == fieldAbout:
-			t.About, err = parseKey(value, MaxAboutBytes)
+			t.About, err = parseKey(value, maxLiveName)
 		case name == fieldWorkspace:
 			t.Workspace, err = parseKey(value, MaxWorkspaceBytes)
 		case known != nil && !slices.Contains(known, name):
@@ -215,6 +269,11 @@ func ParseThingQuery(abouts, workspaces []string) (t Thing, err error) {
 	t.Workspace, err = OptionalWorkspace(workspaces)
 	if err != nil {
 		return t, err
+	}
+
+	if len(abouts) == 1 && len(abouts[0]) > MaxAboutBytes { // a live resource may have a longer name than a label
+		t.About = abouts[0]
+		return t, checkText(fieldAbout, t.About, maxLiveName)
 	}
 
 	t.About, err = requiredLabel(fieldAbout, abouts)

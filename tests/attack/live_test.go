@@ -23,8 +23,8 @@ func testLive(t *testing.T, g *target) {
 	}
 
 	rows := []row{
-		{"a message of 16 KiB", update(`"message":` + text(16<<10)), "200"},
-		{"a message over 16 KiB", update(`"message":` + text(16<<10+1)), "413 too_large"},
+		{"a message of 64 KiB", update(`"message":` + text(64<<10)), "200"},
+		{"a message over 64 KiB", update(`"message":` + text(64<<10+1)), "413 too_large"},
 		{"no message", update(`"version":1`), "400 bad_request"},
 		{"a message of 100,000 levels", update(`"message":` + nested(100_000)), "400 bad_request"},
 		{"a message with invalid UTF-8", update("\"message\":\"\xff\""), "400 bad_request"},
@@ -42,8 +42,8 @@ func testLive(t *testing.T, g *target) {
 		{"a deletion without a resource", g.head("DELETE", "/live", gatewaytest.BearerKey), "400 bad_request"},
 		{"a denial in an empty workspace", g.head("DELETE", "/users/bob/live?workspace=", gatewaytest.BearerKey), "400 bad_request"},
 
-		{"50 watches", poll(watches(50)), "200"},
-		{"51 watches", poll(watches(51)), "400 bad_request"},
+		{"200 watches", poll(watches(200)), "200"},
+		{"201 watches", poll(watches(201)), "400 bad_request"},
 		{"a watch without a resource", poll(`{"watch":[{}]}`), "400 bad_request"},
 		{"watches that are not JSON", poll(`{"watch":`), "400 bad_request"},
 		{"watches without credentials", g.send("POST", "/poll?wait=0", watches(1)), "401 unauthorized"},

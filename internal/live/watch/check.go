@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"herald/internal/live"
+	"herald/internal/notify"
 )
 
 const (
@@ -81,21 +82,26 @@ func (d *Dispatcher) startRead(r *resource) {
 		return
 	}
 
-	have := batch[0].seq
-	userIDs := make([]string, len(batch))
-
-	for i, w := range batch {
-		userIDs[i] = w.client.sock.UserID
-		if w.seq != have {
-			have = 0
+	var userIDs []string
+	for _, w := range batch {
+		if !w.client.sock.Visitor {
+			userIDs = append(userIDs, w.client.sock.UserID)
 		}
 	}
 
+	before := r.mirror
+	r.heard = []*update{}
+
 	d.reading++
 	d.background.Go(func() { // Run waits for it
-		snapshot, err := d.store.Read(d.ctx, r.tag, userIDs, have)
+		snapshot, err := d.store.Read(d.ctx, r.tag, userIDs, before.newest())
 
 		d.do(func() {
+			if err == nil {
+				d.refresh(r, before, snapshot)
+			}
+
+			r.heard = nil
 			d.reading--
 			d.apply(r, batch, snapshot, err)
 			d.endRead(r)
@@ -112,14 +118,16 @@ func (d *Dispatcher) beginCheck(w *watch) bool {
 	}
 
 	w.unpaid = w.unpaid && !d.o.Admit(w.client.sock.UserID)
+	if w.unpaid && w.client.sock.Visitor {
+		d.postpone(w)
+		return false
+	}
 	if w.unpaid {
 		w.resource.wakeBy(d.now)
 		return false
 	}
 
-	// The read replaces what has arrived before it, even if that has a higher seq: a failover may have taken it back.
-	w.missed = w.missed || w.held != nil
-	w.held = nil
+	w.missed = w.missed || w.behind // the read may no longer find what the page lacks
 	w.state = checking
 
 	return true
@@ -144,10 +152,14 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 		r.checkBy(d.now + snapshot.Life)
 	}
 
-	current := &update{Message: snapshot.Message}
+	d.settleVacancy(r)
 
-	for i, w := range batch {
-		if err != nil || snapshot.Grants[i].Viewer {
+	for _, w := range batch {
+		grant, isUser := live.PublicGrant, !w.client.sock.Visitor
+		if isUser && err == nil {
+			grant = pop(&snapshot.Grants)
+		}
+		if isUser && (err != nil || grant.Viewer) {
 			d.noteLease(w, snapshot)
 		}
 
@@ -159,13 +171,18 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 		case err != nil:
 			w.state = suspended
 			r.wakeBy(d.now + retryInterval)
-		case snapshot.Grants[i].Left == 0:
-			d.deny(w, snapshot.Grants[i].RetryIn)
+		case grant.Left == 0:
+			d.deny(w, grant.RetryIn)
+		case d.mayHold(w):
+			d.allow(w, grant, snapshot.Epoch)
+		case w.seq != 0: // the page must learn that its list is gone
+			d.allow(w, grant, snapshot.Epoch)
+			d.postpone(w)
 		default:
-			d.allow(w, snapshot.Grants[i], current)
+			d.postpone(w)
 		}
 
-		w.client.signalIfSettled()
+		d.signalIfSettled(w.client)
 	}
 
 	if r.overtaken {
@@ -174,9 +191,9 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 	}
 }
 
-func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {
+func (d *Dispatcher) allow(w *watch, grant live.Grant, epoch int64) {
 	w.state = allowed
-	w.epoch = current.Epoch
+	w.epoch = epoch
 	w.expires = d.now + grant.Left
 	w.viewer = grant.Viewer
 	w.resource.wakeBy(w.expires)
@@ -187,43 +204,36 @@ func (d *Dispatcher) allow(w *watch, grant live.Grant, current *update) {
 		d.unlist(w)
 	}
 
-	arrived := w.held // during the read
-	w.held = nil
-
-	// If updates were lost, one may have come and expired.
-	changed := current.Seq != w.seq || (current.Seq == 0 && w.missed)
-	if changed || w.answer {
-		w.held = current
-	} else {
-		w.missed = false
-	}
-
 	d.flush(w)
-
-	if arrived != nil && arrived.Seq > current.Seq {
-		d.pass(w, arrived)
-	}
 }
 
 func (d *Dispatcher) deny(w *watch, retryIn time.Duration) {
-	frame := fmt.Append(nil, live.ThingOf(w.resource.tag).FrameHead("live"), `,"denied":true`)
-	if retryIn > 0 {
-		frame = fmt.Appendf(frame, `,"retryIn":%d`, retryIn.Milliseconds())
-	}
-
 	if !w.answer { // a poll that claims to have been answered has paid almost nothing
 		d.o.Admit(w.client.sock.UserID)
 	}
 
-	w.client.sock.Send("live", append(frame, '}'))
+	w.client.sock.Send("live", deniedFrame(live.ThingOf(w.resource.tag), retryIn))
 	d.remove(w)
 }
 
-func (c *client) signalIfSettled() {
-	if c.settled != nil && !slices.ContainsFunc(c.watches, func(w *watch) bool { return w.state != allowed }) {
-		close(c.settled)
-		c.settled = nil
+func deniedFrame(thing notify.Thing, retryIn time.Duration) []byte {
+	frame := fmt.Append(nil, thing.FrameHead("live"), `,"denied":true`)
+	if retryIn > 0 {
+		frame = fmt.Appendf(frame, `,"retryIn":%d`, retryIn.Milliseconds())
 	}
+
+	return append(frame, '}')
+}
+
+// signalIfSettled lets Open return once no watch of a client waits for a read or its turn.
+func (d *Dispatcher) signalIfSettled(c *client) {
+	settled := c.settled
+	if settled == nil || slices.ContainsFunc(c.watches, func(w *watch) bool { return w.state < allowed || w.lagging }) {
+		return
+	}
+
+	c.settled = nil
+	d.do(func() { close(settled) }) // after this round's frames have been written
 }
 
 func (d *Dispatcher) second() int32 { return int32(d.now / time.Second) }
@@ -250,6 +260,8 @@ func (d *Dispatcher) nextRenewal() time.Duration {
 func (d *Dispatcher) tick() {
 	d.keepLeases()
 	d.peekAtQuiet()
+	d.retryPostponed()
+	clear(d.pieces)
 
 	for _, r := range d.resources {
 		if r.due > d.now {
@@ -257,6 +269,10 @@ func (d *Dispatcher) tick() {
 		}
 
 		silent := r.checkAt <= d.second()
+		if silent && len(r.watches) == 0 {
+			d.forget(r)
+			continue
+		}
 		if silent {
 			r.checkAt = d.nextCheck()
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"herald/hub"
 	"herald/internal/live"
@@ -12,29 +11,57 @@ import (
 )
 
 const (
-	frameOverhead = 128     // about the bytes that a frame has besides its message
-	maxPieceBytes = 8 << 10 // of the updates that are offered to a socket together
+	frameOverhead = 128       // about the bytes that a frame has besides its message
+	maxPieceBytes = 8 << 10   // of the updates that are offered to a socket together
+	maxPollBytes  = 256 << 10 // after which a poll gets no more frames
 )
 
-// update is a message from a resource's channel, or the result of a read.
+// update is a message from a resource's channel, or an entry that a read has returned.
 type update struct {
 	live.Message
-	frames *hub.Frames // nil until it is first sent by itself
+	end int // the cost of the entries up to this one, since its mirror began
 }
+
+func (u *update) cost() int { return len(u.Text) + live.EntryBytes }
 
 // frame returns the update's frame. head is the resource's, and fields are further ones.
 func (u *update) frame(head, fields string) notify.Frame {
-	messageField := ""
-	if u.Text != "" {
-		messageField = `,"message":`
+	var name string
+
+	switch {
+	case u.Text == "":
+	case u.Kind == live.Appended:
+		name = `,"append":`
+	default:
+		name = `,"message":`
 	}
 
 	seq, prev := strconv.FormatInt(u.Seq, 10), strconv.FormatInt(u.Prev, 10)
 
-	return notify.Frame{Event: "live", JSON: head + `,"seq":` + seq + `,"prev":` + prev + fields + messageField + u.Text + "}"}
+	return notify.Frame{Event: "live", JSON: head + `,"seq":` + seq + `,"prev":` + prev + fields + name + u.Text + "}"}
 }
 
+// resetFields returns the fields of the first frame of a whole list.
+func resetFields(last int64) string { return `,"reset":true,"last":` + strconv.FormatInt(last, 10) }
+
 func (r *resource) head() string { return live.ThingOf(r.tag).FrameHead("live") }
+
+// piece returns the frames of consecutive updates, for pages that have all before them.
+func (r *resource) piece(updates []*update) *hub.Frames {
+	head := r.head()
+	piece := &hub.Frames{List: make([]notify.Frame, len(updates))}
+
+	for i, u := range updates {
+		var fields string
+		if u.Kind == live.Appended && u.Prev == 0 {
+			fields = resetFields(u.Seq)
+		}
+
+		piece.List[i] = u.frame(head, fields)
+	}
+
+	return piece
+}
 
 // deliver handles a resource's messages in order.
 func (d *Dispatcher) deliver(r *resource, messages []*update) {
@@ -42,10 +69,11 @@ func (d *Dispatcher) deliver(r *resource, messages []*update) {
 		count := 1
 
 		switch first := messages[0]; first.Kind {
-		case live.Updated:
+		case live.Updated, live.Appended:
 			count = pieceLength(messages)
 			d.deliverUpdates(r, messages[:count])
 		case live.AccessChanged:
+			r.hear(first)
 			d.changeAccess(r, first.Message)
 		}
 
@@ -60,7 +88,7 @@ func pieceLength(messages []*update) int {
 
 	for i, m := range messages {
 		bytes += len(m.Text) + frameOverhead
-		if i > 0 && (m.Kind != live.Updated || m.Epoch != first.Epoch || m.Prev != messages[i-1].Seq || bytes > maxPieceBytes) {
+		if i > 0 && (m.Kind != first.Kind || m.Epoch != first.Epoch || m.Prev != messages[i-1].Seq || bytes > maxPieceBytes) {
 			return i
 		}
 	}
@@ -70,112 +98,79 @@ func pieceLength(messages []*update) int {
 
 // deliverUpdates sends consecutive updates to a resource's watches. Those that are up to date share one encoding.
 func (d *Dispatcher) deliverUpdates(r *resource, updates []*update) {
-	first, last := updates[0], updates[len(updates)-1]
-	head := r.head()
-
-	piece := &hub.Frames{List: make([]notify.Frame, len(updates))}
-	for i, u := range updates {
-		piece.List[i] = u.frame(head, "")
+	complete := true
+	for _, u := range updates {
+		complete = r.hear(u) && complete
 	}
 
-	ahead := false
+	d.settleVacancy(r)
+	if len(r.watches) == 0 {
+		return
+	}
+
+	piece := r.piece(updates)
 	sent := 0
 
 	for _, w := range r.watches {
-		if w.state == allowed && w.held == nil && w.epoch == first.Epoch && w.seq < first.Seq && d.offer(w.client, piece) {
-			w.seq = last.Seq
+		switch {
+		case !complete && w.state == allowed:
+			d.suspend(w)
+		case d.offerNext(w, updates, piece):
 			sent += len(updates)
-
-			continue
+		default:
+			d.pass(w, after(updates, w.seq))
 		}
-
-		for _, u := range updates {
-			d.pass(w, u)
-		}
-
-		ahead = ahead || (w.state == allowed && w.newest() > last.Seq)
 	}
 
 	d.sent.Add(int64(sent))
 
-	// A watch is ahead if its read has overtaken the subscription, which soon catches up. If it stays ahead, a failover
+	// The mirror is ahead if a read has overtaken the subscription, which soon catches up. If it stays ahead, a failover
 	// has taken its update back.
-	if ahead {
-		r.checkBy(d.now + catchUpTime)
-	} else {
+	if r.newest() == updates[len(updates)-1].Seq {
 		r.checkAt = d.nextCheck()
+	} else {
+		r.checkBy(d.now + catchUpTime)
 	}
 }
 
-func (w *watch) newest() int64 {
-	if w.held != nil {
-		return w.held.Seq
+// offerNext sends the piece of some updates if they are the next ones that a watch needs.
+func (d *Dispatcher) offerNext(w *watch, updates []*update, piece *hub.Frames) (sent bool) {
+	first := updates[0]
+	if w.state != allowed || w.seq != first.Prev || w.epoch != first.Epoch || w.answer || w.behind || w.missed {
+		return false
 	}
 
-	return w.seq
+	sent = d.offer(w.client, piece)
+	if sent {
+		w.seq = updates[len(updates)-1].Seq
+	}
+
+	return sent
 }
 
-// pass sends an update to one watch, or holds it in place of an older one.
-func (d *Dispatcher) pass(w *watch, u *update) {
-	if w.state == allowed && u.Seq <= w.newest() {
+// pass handles new updates for a watch that could not take the shared piece. If it cannot take them now, it gets what
+// the mirror has when it can.
+func (d *Dispatcher) pass(w *watch, updates []*update) {
+	if len(updates) == 0 {
 		return
 	}
 
-	if w.held != nil {
-		d.skipped.Add(1)
+	if w.state == allowed && !w.behind && d.offerNext(w, updates, d.sharedPiece(w.resource, updates)) {
+		d.sent.Add(int64(len(updates)))
+		return
+	}
+
+	skipped := len(updates)
+	if !w.behind {
+		skipped--
+	}
+	if skipped > 0 && updates[0].Kind == live.Updated {
+		d.skipped.Add(int64(skipped))
 		w.missed = true
 	}
-	w.held = u
 
-	if w.state == allowed && u.Epoch != w.epoch {
-		d.suspend(w)
-	}
-
+	w.behind = true
 	d.flush(w)
-}
-
-// flush sends a watch what it lacks, if it is allowed and its socket has no backlog.
-func (d *Dispatcher) flush(w *watch) {
-	if w.state != allowed || w.client.stalled {
-		return
-	}
-
-	if u := w.held; u != nil && d.offer(w.client, d.framesFor(w, u)) {
-		w.seq = u.Seq
-		w.held = nil
-		w.answer = false
-		w.missed = false
-		d.sent.Add(1)
-	}
-
-	d.sendViewers(w)
-}
-
-func (d *Dispatcher) framesFor(w *watch, u *update) *hub.Frames {
-	var fields string
-
-	switch {
-	case w.answer && w.viewer:
-		fields = w.expiresIn(d.now)
-	case w.answer:
-		fields = w.expiresIn(d.now) + `,"viewers":false`
-	case w.missed && u.Seq != 0 && u.Prev == 0: // the page would take it for the first update since it saw none
-		fields = `,"missed":true`
-	}
-
-	if fields != "" {
-		return &hub.Frames{List: []notify.Frame{u.frame(w.resource.head(), fields)}}
-	}
-
-	if u.frames == nil {
-		u.frames = &hub.Frames{List: []notify.Frame{u.frame(w.resource.head(), "")}}
-	}
-
-	return u.frames
-}
-
-func (w *watch) expiresIn(now time.Duration) string {
-	return `,"expiresIn":` + strconv.FormatInt(max(w.expires-now, 0).Milliseconds(), 10)
 }
 
 // offer sends frames unless the client has a backlog. In that case its watches are flushed once the backlog is gone.
@@ -184,6 +179,7 @@ func (d *Dispatcher) offer(c *client, frames *hub.Frames) (sent bool) {
 		return false
 	}
 	if d.cork.Offer(c.sock, frames) {
+		c.countIfPolled(frames)
 		return true
 	}
 
@@ -194,6 +190,19 @@ func (d *Dispatcher) offer(c *client, frames *hub.Frames) (sent bool) {
 	})
 
 	return false
+}
+
+// countIfPolled ends a poll's live frames once it has enough. It never has a backlog, because its answer is in memory.
+func (c *client) countIfPolled(frames *hub.Frames) {
+	if !c.polls {
+		return
+	}
+
+	for _, frame := range frames.List {
+		c.polled += int32(len(frame.JSON))
+	}
+
+	c.stalled = c.polled >= maxPollBytes
 }
 
 // resume flushes the watches of a client whose backlog is gone. They take turns, so that a busy resource cannot keep the

@@ -1,11 +1,11 @@
 // Package watch sends live updates to the pages on this node. It knows which connection watches which resource, checks
-// their grants, and keeps each page at the newest update.
+// their grants, and keeps each page up to date from one copy of each resource's list.
 //
 // One goroutine owns all watches, so there are no locks around them. Connections, the subscription and finished reads
 // hand it their work, and it never waits for Redis or a socket. The more arrives while it writes, the more updates share
 // the next write to each socket.
 //
-// Whenever a watch is in doubt, it is suspended and checked again: Redis is asked for its grant and the current update.
+// Whenever a watch is in doubt, it is suspended and checked again: Redis is asked for its grant and what the list has gained.
 // That covers a new watch, a denial, a grant's end and a lost subscription alike. Read watch.go first.
 package watch
 
@@ -39,6 +39,8 @@ type Options struct {
 	Admit func(userID string) bool
 	// Lossy says that Redis can lose a message without telling any subscriber, as a Cluster can between its servers.
 	Lossy bool
+	// Public lists what visitors may watch.
+	Public live.Public
 }
 
 // Dispatcher holds this node's watches. Its exported methods are safe for concurrent use, and only Open blocks.
@@ -64,6 +66,9 @@ type Dispatcher struct {
 	unread     []*resource            // the resources of pending that are not being read, oldest first
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
+	lagging    []*watch                   // those that wait for their turn to catch up
+	pieces     map[[2]*update]*hub.Frames // by their first and last update
+	vacancies  vacancies
 	leases     leases
 	peeks      int32         // rounds of peekAtQuiet so far
 	peekAt     time.Duration // of the next round
@@ -81,8 +86,8 @@ type received struct {
 }
 
 // maxReceivedBytes limits a received. Beyond it the oldest messages are dropped. That is safe for a denial too, because the
-// messages behind it have a new epoch.
-const maxReceivedBytes = 256 << 10
+// messages behind it have a new epoch. Dropped appends are read from Redis.
+const maxReceivedBytes = live.MaxListBytes
 
 // tickInterval is how precisely grants end, and viewers are renewed.
 const tickInterval = 200 * time.Millisecond
@@ -93,6 +98,7 @@ func New(h *hub.Hub, store Store, o Options) *Dispatcher {
 		store: store, o: o, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
 		resources: map[string]*resource{}, clients: map[*hub.Socket]*client{},
 		inbox: map[*resource]*received{}, pending: map[*resource][]*watch{},
+		pieces: map[[2]*update]*hub.Frames{}, vacancies: vacancies{ofAddress: map[string]int{}},
 	}
 }
 
@@ -106,7 +112,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 
 	for {
 		ticks := ticker.C
-		if len(d.resources) == 0 && d.leases.idle() {
+		if len(d.resources)+len(d.pieces)+len(d.vacancies.postponed) == 0 && d.leases.idle() {
 			ticks = nil
 		}
 
@@ -138,7 +144,8 @@ func (d *Dispatcher) round() {
 			r.checkBy(d.now + in.life)
 		}
 		if in.viewersChanged {
-			_, r.overtaken = d.pending[r]
+			_, reading := d.pending[r]
+			r.overtaken = r.overtaken || reading
 			r.renewViewersBy(d.now)
 		}
 	}
@@ -147,6 +154,7 @@ func (d *Dispatcher) round() {
 		task()
 	}
 
+	d.catchUp()
 	d.startReads()
 	d.cork.Uncork()
 }
@@ -200,7 +208,7 @@ func (in *received) add(message live.Message) {
 		return
 	case live.AccessChanged:
 		in.viewersChanged = true
-	case live.Updated:
+	case live.Updated, live.Appended:
 		in.life = 0
 	}
 

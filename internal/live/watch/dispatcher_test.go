@@ -33,6 +33,7 @@ func TestALostMessageIsNoticedWithinNinetySeconds(t *testing.T) {
 	} {
 		d := New(new(hub.Hub), peeked{head: row.head}, Options{Lossy: true})
 		r := &resource{checkAt: d.nextCheck(), viewers: &viewerList{count: 1, due: d.nextRenewal()}}
+		r.push(&update{Seq: 5})
 		r.watches = []*watch{{state: allowed, seq: 5, epoch: 2}}
 		d.resources["tag"] = r
 

@@ -125,7 +125,7 @@ func (d *Dispatcher) sendViewers(w *watch) {
 	}
 
 	frames := list.frames
-	if w.client.sock.Transport() == "poll" {
+	if w.client.polls {
 		frames = list.pollFrames
 	}
 

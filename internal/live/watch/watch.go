@@ -13,8 +13,12 @@ import (
 
 // resource is a live resource that is watched on this node.
 type resource struct {
+	mirror
 	tag       string
 	watches   []*watch
+	heard     []*update     // the announcements since its read began; nil unless it is being read
+	holder    string        // the address that it counts toward; see visitors.go
+	users     int32         // how many of the watches are not visitors'
 	viewers   *viewerList   // nil until a watch is a viewer's
 	due       time.Duration // when tick must look at the watches
 	checkAt   int32         // the second in which all watches are checked, unless an update comes first
@@ -26,7 +30,9 @@ type resource struct {
 type client struct {
 	sock    *hub.Socket
 	watches []*watch
-	stalled bool          // the socket has a backlog, and a goroutine waits until that is gone
+	stalled bool // a poll is full, or the socket has a backlog and a goroutine waits until that is gone
+	polls   bool
+	polled  int32         // bytes that a poll has been sent
 	settled chan struct{} // closed once no watch waits for its check; nil unless Open waits for that
 }
 
@@ -34,7 +40,6 @@ type client struct {
 type watch struct {
 	client   *client
 	resource *resource
-	held     *update // the newest update that could not be sent yet
 
 	seq     int64         // of the update that the page has
 	epoch   int64         // in which the grant is known to be valid
@@ -44,13 +49,15 @@ type watch struct {
 	viewersDigest uint32 // of the viewers that the page has
 	viewersStep   uint16 // when it was sent them; see viewersStep
 
-	state  state
-	queued bool // it is in Dispatcher.pending
-	unpaid bool // it has not been counted toward the user's request limit yet
-	answer bool // the page waits for the answer to its watch
-	missed bool // updates may have been lost or skipped since the page's
-	viewer bool
-	listed bool // a read may have given its user a lease
+	state   state
+	queued  bool // it is in Dispatcher.pending
+	unpaid  bool // it has not been counted toward the user's request limit yet
+	answer  bool // the page waits for the answer to its watch
+	missed  bool // updates may have been lost or skipped since the page's
+	behind  bool // it could not be sent an update when that arrived
+	lagging bool // it is in Dispatcher.lagging
+	viewer  bool
+	listed  bool // a read may have given its user a lease
 }
 
 // state says whether a watch may be sent anything.
@@ -60,6 +67,7 @@ const (
 	suspended state = iota // it needs a check
 	checking               // Redis has been asked since it was suspended
 	allowed
+	postponed // see visitors.go
 	ended
 )
 
@@ -136,15 +144,26 @@ func (d *Dispatcher) add(sock *hub.Socket, request notify.Watch) {
 		sock.Send("error", notify.TooManyWatchesFrame(request.Thing))
 		return
 	}
-	if w == nil {
-		w = d.insert(sock, tag)
+	if sock.Visitor && !d.o.Public.Has(request.Thing) {
+		sock.Send("live", deniedFrame(request.Thing, 0))
+		return
 	}
 
-	w.seq = request.Seq
+	// A repeated watch with a seq never goes back, because the frames after that seq are on their way.
+	if w == nil {
+		w = d.insert(sock, tag)
+		w.seq = request.Seq
+	} else if request.Seq == 0 {
+		w.seq = 0
+	}
+
 	w.viewersDigest = uint32(request.Viewers)
 	w.answer = !request.Answered
 	w.unpaid = !request.Answered
-	d.suspend(w)
+
+	if w.state != postponed {
+		d.suspend(w)
+	}
 
 	if sock.Ended() { // Leave may have come before the client was listed
 		d.removeAll(sock)
@@ -152,27 +171,44 @@ func (d *Dispatcher) add(sock *hub.Socket, request notify.Watch) {
 }
 
 func (d *Dispatcher) insert(sock *hub.Socket, tag string) *watch {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-
 	c := d.clients[sock]
 	if c == nil {
-		c = &client{sock: sock}
+		c = &client{sock: sock, polls: sock.Transport() == "poll"}
+
+		d.mu.Lock()
 		d.clients[sock] = c
+		d.mu.Unlock()
 	}
 
-	r := d.resources[tag]
-	if r == nil {
-		r = &resource{tag: tag, checkAt: d.nextCheck()}
-		d.resources[tag] = r
-	}
-
-	w := &watch{client: c, resource: r, index: int32(len(r.watches))}
+	w := &watch{client: c}
 	c.watches = append(c.watches, w)
-	r.watches = append(r.watches, w)
 	d.watches.Add(1)
+	d.attach(w, tag)
 
 	return w
+}
+
+// attach adds a watch to its resource.
+func (d *Dispatcher) attach(w *watch, tag string) {
+	r := d.resources[tag]
+	if r == nil {
+		r = &resource{tag: tag}
+
+		d.mu.Lock()
+		d.resources[tag] = r
+		d.mu.Unlock()
+	}
+
+	if len(r.watches) == 0 {
+		r.checkAt = d.nextCheck()
+	}
+	if !w.client.sock.Visitor {
+		r.users++
+	}
+
+	w.resource, w.index = r, int32(len(r.watches))
+	r.watches = append(r.watches, w)
+	d.settleVacancy(r)
 }
 
 func (d *Dispatcher) removeAll(sock *hub.Socket) {
@@ -182,25 +218,55 @@ func (d *Dispatcher) removeAll(sock *hub.Socket) {
 }
 
 func (d *Dispatcher) remove(w *watch) {
-	c, r := w.client, w.resource
+	if w.state != postponed {
+		d.detach(w)
+	}
+
+	c := w.client
 	w.state = ended
 	d.watches.Add(-1)
+	c.watches = slices.DeleteFunc(c.watches, func(other *watch) bool { return other == w })
+
+	if len(c.watches) == 0 {
+		d.mu.Lock()
+		delete(d.clients, c.sock)
+		d.mu.Unlock()
+	}
+}
+
+// lingerTime is how long a node keeps a list that nobody watches, so that the next poll or a reload reads only what is new.
+const lingerTime = 30 * time.Second
+
+// detach removes a watch from its resource.
+func (d *Dispatcher) detach(w *watch) {
+	r := w.resource
 	d.unlist(w)
 
 	last := r.watches[len(r.watches)-1]
 	last.index = w.index
 	r.watches[w.index] = last
 	r.watches = slices.Delete(r.watches, len(r.watches)-1, len(r.watches))
-	c.watches = slices.DeleteFunc(c.watches, func(other *watch) bool { return other == w })
 
+	if !w.client.sock.Visitor {
+		r.users--
+	}
+
+	d.settleVacancy(r)
+	if len(r.watches) > 0 {
+		return
+	}
+
+	d.dropViewers(r)
+	if r.hasAppends() {
+		r.checkBy(d.now + lingerTime)
+	} else {
+		d.forget(r)
+	}
+}
+
+func (d *Dispatcher) forget(r *resource) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	if len(r.watches) == 0 {
-		delete(d.resources, r.tag)
-		d.dropViewers(r)
-	}
-	if len(c.watches) == 0 {
-		delete(d.clients, c.sock)
-	}
+	delete(d.resources, r.tag)
 }

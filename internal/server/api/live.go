@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 
 	"herald/auth"
 	"herald/internal/inbox/resources"
@@ -17,9 +18,9 @@ import (
 )
 
 var (
-	metricLiveUpdates   = module.NewMetric("live_updates_total", "Live updates that this node has stored and announced.")
+	metricLiveUpdates   = module.NewMetric("live_updates_total", "Live updates and appends that this node has stored and announced.")
 	metricLiveDenials   = module.NewMetric("live_denials_total", "Denials of a live resource that this node has stored.")
-	metricLiveFrames    = module.NewMetric("live_frames_total", "Live updates for one connection each: sent, or skipped for a newer one.", "outcome")
+	metricLiveFrames    = module.NewMetric("live_frames_total", "Live updates and appends for one connection each: sent, or skipped for a newer plain update.", "outcome")
 	metricLiveWatches   = module.NewMetric("live_watches", "Live resources that this node's connections watch, counted for each connection.")
 	metricLiveResources = module.NewMetric("live_resources", "Different live resources that are watched on this node.")
 	metricLiveBytes     = module.NewMetric("live_stored_bytes", "Estimate of the memory that live data takes in Redis, as of this node's last live write.")
@@ -180,11 +181,34 @@ func (a liveAPI) get(r module.Request) (any, error) {
 
 	snapshot, err := a.store.Get(r.Context(), live.Tag(thing))
 
-	return struct {
-		Seq     int64           `json:"seq"`
-		Message json.RawMessage `json:"message,omitempty"`
-		Viewers *live.Viewers   `json:"viewers"`
-	}{snapshot.Seq, json.RawMessage(snapshot.Text), snapshot.Viewers}, err
+	response := struct {
+		Seq      int64           `json:"seq"`
+		Message  json.RawMessage `json:"message,omitempty"`
+		Messages json.RawMessage `json:"messages,omitempty"`
+		Trimmed  bool            `json:"trimmed,omitempty"`
+		Viewers  *live.Viewers   `json:"viewers"`
+	}{Seq: snapshot.Seq, Viewers: snapshot.Viewers}
+
+	if list := snapshot.List; len(list) == 1 && list[0].Kind == live.Updated {
+		response.Message = json.RawMessage(list[0].Text)
+	} else if len(list) > 0 {
+		response.Messages, response.Trimmed = joinMessages(list), list[0].Continues()
+	}
+
+	return response, err
+}
+
+// joinMessages returns the messages of a list's entries as one array.
+func joinMessages(list []live.Message) json.RawMessage {
+	parts := make([]string, len(list))
+	for i, entry := range list {
+		parts[i] = entry.Text
+		if entry.Kind == live.Appended {
+			parts[i] = entry.Text[1 : len(entry.Text)-1]
+		}
+	}
+
+	return json.RawMessage("[" + strings.Join(parts, ",") + "]")
 }
 
 type okResponse struct {

@@ -1,0 +1,54 @@
+-- The part of update.lua that extends a resource's list.
+--
+-- An entry of the list is one request, in the form of its announcement with the epoch 0. The list counts only while the
+-- update key has no message, so a plain update or a deletion ends it even if its node knows nothing about lists.
+--#settings LIST_BYTES ENTRY_BYTES
+
+local ID_LIFE_MS = 60000 -- how long IDs last at least
+local LAST_ID = '999'
+
+local function costOf(entry)
+  local _, offset = string.find(entry, '^. 0 %d+ %d+ ')
+  return #entry - offset + ENTRY_BYTES
+end
+
+-- The ledger counts a list as `base`, and a quarter more than the cost of its entries. These two functions convert.
+local function sizeOfList(base, total)
+  return base + math.ceil(total * 5 / 4)
+end
+
+local function totalOfList(base, size)
+  return math.floor((size - base) * 4 / 5)
+end
+
+-- Adds a row's entry to a list whose entries cost `total`, which is 0 for a new list. `first` is the entry of a plain
+-- update that begins the list, or nil. Returns the new total.
+local function append(row, entry, first, total, life)
+  local added, count = costOf(entry), 1
+  if first then
+    redis.call('RPUSH', row.list, first)
+    added, count = added + costOf(first), 2
+  end
+
+  local length = redis.call('RPUSH', row.list, entry) -- RPUSH is the first write, so that a full Redis rejects the script
+  if length == count then -- Redis may have evicted the list
+    total = 0
+  elseif total == 0 then -- an older node has left a list behind
+    redis.call('LTRIM', row.list, -count, -1)
+  end
+
+  total = total + added
+  while total > LIST_BYTES do
+    local oldest = redis.call('LPOP', row.list)
+    total = oldest and total - costOf(oldest) or 0
+  end
+  redis.call('PEXPIRE', row.list, life)
+
+  if row.id then
+    redis.call('LPUSH', row.ids, row.id)
+    redis.call('LTRIM', row.ids, '0', LAST_ID)
+  end
+  redis.call('PEXPIRE', row.ids, life + 0 < ID_LIFE_MS and ID_LIFE_MS or life)
+
+  return total
+end

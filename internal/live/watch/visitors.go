@@ -1,0 +1,85 @@
+package watch
+
+import "time"
+
+// Anybody can invent names under a public prefix, and each costs a subscription and reads. So there are limits on the
+// vacant resources, which are empty and watched only by visitors. Each counts toward the address that asked first.
+const (
+	maxVacant          = 50_000
+	maxVacantOfAddress = 2_000
+
+	postponeTime = 5 * time.Second
+)
+
+// vacancies counts the vacant resources.
+type vacancies struct {
+	total     int
+	ofAddress map[string]int
+	postponed []postponement // oldest first
+}
+
+// postponement is a visitor's watch that waits without a resource.
+type postponement struct {
+	watch *watch
+	until time.Duration
+}
+
+func (r *resource) isVacant() bool { return len(r.list) == 0 && r.users == 0 && len(r.watches) > 0 }
+
+// mayHold reports whether the limits let a watch keep its resource, which has just been read.
+func (d *Dispatcher) mayHold(w *watch) bool {
+	r, v, address := w.resource, &d.vacancies, w.client.sock.UserID
+	if !r.isVacant() || r.holder != "" {
+		return true
+	}
+	if v.total >= maxVacant || v.ofAddress[address] >= maxVacantOfAddress {
+		return false
+	}
+
+	r.holder = address
+	v.total++
+	v.ofAddress[address]++
+
+	return true
+}
+
+// settleVacancy stops counting a resource that is no longer vacant.
+func (d *Dispatcher) settleVacancy(r *resource) {
+	if r.holder == "" || r.isVacant() {
+		return
+	}
+
+	v := &d.vacancies
+	v.total--
+	v.ofAddress[r.holder]--
+
+	if v.ofAddress[r.holder] == 0 {
+		delete(v.ofAddress, r.holder)
+	}
+
+	r.holder = ""
+}
+
+// postpone lets go of a watch's resource for a while.
+func (d *Dispatcher) postpone(w *watch) {
+	d.detach(w)
+	w.state = postponed
+	d.vacancies.postponed = append(d.vacancies.postponed, postponement{w, d.now + postponeTime})
+}
+
+// retryPostponed checks the watches again that have waited, as far as their addresses' request limits allow.
+func (d *Dispatcher) retryPostponed() {
+	v := &d.vacancies
+
+	for len(v.postponed) > 0 && v.postponed[0].until <= d.now {
+		switch w := pop(&v.postponed).watch; {
+		case w.state == ended:
+		case d.o.Admit(w.client.sock.UserID):
+			w.unpaid, w.missed = false, true
+			d.attach(w, w.resource.tag)
+			d.suspend(w)
+		default:
+			v.postponed = append(v.postponed, postponement{w, d.now + postponeTime})
+		}
+	}
+}
