@@ -24,6 +24,7 @@ type Config struct {
 	limitSettings
 	logSettings
 	connectionSettings
+	liveSettings
 	sessionSettings
 	loginSettings
 	tokenSettings

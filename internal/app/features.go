@@ -32,7 +32,7 @@ func (c *Config) list(more []Feature) []Feature {
 		&c.logSettings,
 		&c.connectionSettings,
 		FeatureFunc(online),
-		FeatureFunc(liveResources),
+		&c.liveSettings,
 		new(recipientSettings),
 		&c.sessionSettings,
 		&c.loginSettings,

@@ -14,11 +14,11 @@ import (
 type limitSettings struct {
 	PublishLimit     string `default:"1000/1m" help:"Limits how many notifications each API key can send in a sliding window. Each recipient counts as one notification, and so does a whole broadcast. Set it to \"off\" for no limit."`
 	WorkspaceLimit   string `default:"off" help:"Limits how many notifications each workspace can be sent in a sliding window, such as \"1000/1m\", so that one customer cannot use up an API key's limit. It counts across all API keys and nodes. Notifications without a workspace are exempt."`
-	LiveLimit        string `default:"60000/1m" help:"Limits how many live updates and grants each API key can send in a sliding window. Each user who is allowed counts as one grant. Denials and notifications do not count. Set it to \"off\" for no limit."`
+	LiveLimit        string `default:"300000/1m" help:"Limits how many live updates and grants each API key can send in a sliding window. A request to append counts once, and each user who is allowed counts as one grant. Denials and notifications do not count. Set it to \"off\" for no limit."`
 	ConnectLimit     string `default:"60/1m" help:"Limits how often one client address can present invalid credentials. Beyond the limit, requests with invalid credentials get a 429 response. Set it to \"off\" for no limit."`
 	UserConnectLimit string `default:"60/1m" help:"Limits how often each user can try to connect in a sliding window. Set it to \"off\" for no limit."`
-	UserRequestLimit string `default:"6000/1m" help:"Limits how many requests and frames each user can send to this node. A user can send the whole number in one burst, and is then held to the steady rate. Set it to \"off\" for no limit."`
-	ConnectRate      string `default:"1000/s" help:"Limits how fast this node accepts new connections, which protects it when many clients reconnect at once. Further clients get a 503 response with a Retry-After header. Set it to \"off\" for no limit."`
+	UserRequestLimit string `default:"6000/1m" help:"Limits how many requests and frames each user, or the visitors of one address, can send to this node. A user can send the whole number in one burst, and is then held to the steady rate. Set it to \"off\" for no limit."`
+	ConnectRate      string `default:"1000/s" help:"Limits how fast this node accepts new connections, which protects it when many clients reconnect at once. Users and visitors each have this allowance. Further clients get a 503 response with a Retry-After header. Set it to \"off\" for no limit."`
 
 	publish, workspace, liveLimit, connect, userConnect, userRequest, connectRate limiter.Limit
 }

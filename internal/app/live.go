@@ -2,7 +2,9 @@ package app
 
 import (
 	"context"
+	"strings"
 
+	"herald/internal/app/config"
 	"herald/internal/live"
 	"herald/internal/live/watch"
 	"herald/internal/redis/redisx"
@@ -10,22 +12,42 @@ import (
 	"herald/internal/server/api/module"
 )
 
-// liveResources stores live updates and grants, and sends the updates to the pages that watch them.
-func liveResources(g *Gateway) module.Module {
+type liveSettings struct {
+	LivePublic string `placeholder:"NAMES" help:"Lists the live resources that anybody may watch, even a visitor without a login, as names and prefixes with commas, such as \"lot:*,status\". A resource with a workspace is never public. Without this setting, the gateway rejects visitors."`
+
+	livePublic live.Public
+}
+
+// Checks implements Checker.
+func (s *liveSettings) Checks(*Config) []config.Check {
+	return []config.Check{config.That("HERALD_LIVE_PUBLIC", func() (err error) {
+		s.livePublic, err = live.ParsePublic(s.LivePublic)
+		return err
+	})}
+}
+
+// Module stores live updates and grants, and sends the updates to the pages that watch them.
+func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
+	if len(s.livePublic) > 0 {
+		g.log.Info("anybody may watch these live resources; a * covers every name that begins that way", "public", strings.Join(s.livePublic, ","))
+	}
+
 	g.live = live.New(g.shared, live.Options{
 		Keys: g.keys, Timeout: g.budget, Bus: g.broker.Bus(), Replicas: g.broker.Replicas(), Limiter: g.limits.live,
+		Public:         s.livePublic,
 		MemoryLimit:    func(ctx context.Context) int64 { return g.bodies.FileLimit(ctx) }, // a tenth, as for attachments
 		AllHaveAbility: func(ctx context.Context) bool { return g.members.AllHave(ctx, live.Ability) },
 	})
 
 	g.watches = watch.New(g.hub, g.live, watch.Options{
-		Admit: func(userID string) bool { return g.server.AllowRequest(userID) },
-		Lossy: redisx.Clustered(g.shared),
+		Admit:  func(userID string) bool { return g.server.AllowRequest(userID) },
+		Lossy:  redisx.Clustered(g.shared),
+		Public: s.livePublic,
 	})
 	g.add(module.Module{Run: g.watches.Run, DataLost: func() {
 		g.watches.Missed(nil)
 		g.live.DoubtViewers()
 	}})
 
-	return api.Live(g.live, g.watches, g.things)
+	return api.Live(g.live, g.watches, g.things), nil
 }

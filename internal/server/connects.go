@@ -216,6 +216,9 @@ func (h *plainHandshake) examine() bool {
 	}
 	c := s.app.AcquireCtx(&h.http)
 	defer s.app.ReleaseCtx(c)
+	if query := h.http.QueryArgs(); query.Has("visitor") || query.Has("watch") {
+		return false
+	}
 	response := handshake.Check(copyRequest(c))
 	if response.Status != fiber.StatusSwitchingProtocols {
 		return false

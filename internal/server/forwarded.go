@@ -111,12 +111,17 @@ func (p *proxies) warnUntrusted(s *Server, c *fiber.Ctx, addr netip.Addr) {
 		return
 	}
 	warned, hint := &p.public, "if it is your proxy, and not a client that writes these headers itself, add it to HERALD_TRUSTED_PROXIES"
-	if !addr.IsValid() || addr.IsPrivate() || addr.IsLoopback() || addr.IsLinkLocalUnicast() {
+	if isLocal(addr) {
 		warned, hint = &p.private, "add it to HERALD_TRUSTED_PROXIES: until then all its clients share one address, and pages over TLS get 403"
 	}
 	if !warned.Swap(true) {
 		s.o.Log.Warn("a peer that is not trusted sends X-Forwarded or Forwarded headers, which are ignored", "peer", peerName(addr), "advice", hint)
 	}
+}
+
+// isLocal reports whether a peer is on this machine or its private network.
+func isLocal(addr netip.Addr) bool {
+	return !addr.IsValid() || addr.IsPrivate() || addr.IsLoopback() || addr.IsLinkLocalUnicast()
 }
 
 // peerName returns an address as HERALD_TRUSTED_PROXIES lists it.

@@ -110,6 +110,11 @@ var limitSettings = map[string]string{
 // nothing: visit checks the Origin. The Origin null, which every sandboxed frame has, gets
 // no credentials: its pages send tokens.
 func (s *Server) cors(c *fiber.Ctx) error {
+	if isVisitor(c) {
+		c.Set("Access-Control-Allow-Origin", "*")
+		c.Set("Access-Control-Expose-Headers", exposedHeaders)
+		return c.Next()
+	}
 	c.Set("Vary", "Origin")
 	origin := values(c, "Origin")
 	if len(origin) == 1 && s.o.Origins.Check(origin, s.self(c)) == nil {
@@ -130,6 +135,9 @@ const exposedHeaders = "Retry-After, X-RateLimit-Limit, X-RateLimit-Remaining, X
 func preflight(c *fiber.Ctx) error {
 	c.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
 	c.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, Cache-Control, traceparent")
+	if isVisitor(c) {
+		c.Set("Access-Control-Allow-Headers", "*, Authorization") // the wildcard leaves that header out
+	}
 	c.Set("Access-Control-Max-Age", "7200") // Chromium's limit
 	return c.SendStatus(fiber.StatusNoContent)
 }

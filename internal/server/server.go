@@ -41,23 +41,25 @@ import (
 // Deps are the parts of the gateway that the server puts on the network. All but
 // those marked optional are required.
 type Deps struct {
-	Hub       *hub.Hub
-	Broker    *broker.Broker
-	Sessions  stream.Sessions // an api.SessionManager too, unless another program keeps them
-	Auth      *auth.Authenticator
-	Tokens    *auth.Verifier
-	Tickets   *auth.Tickets
-	Refused   *limiter.Refusals // credentials, by client address
-	Connects  *limiter.Limiter  // by user
-	Rate      *limiter.Rate     // of connects on this node
-	Schedule  *schedule.Scheduler
-	Publisher *publishing.Publisher
-	Push      *push.Sender
-	Live      *live.Store    // optional
-	Watches   stream.Watches // required if clients watch live resources
-	History   *history.Log   // nil: refusals are not remembered
-	Logins    *login.Checker // nil without HERALD_AUTH_URL
-	Logouts   Logouts        // nil: no token is rejected because of a logout
+	Hub         *hub.Hub
+	Broker      *broker.Broker
+	Sessions    stream.Sessions // an api.SessionManager too, unless another program keeps them
+	Auth        *auth.Authenticator
+	Tokens      *auth.Verifier
+	Tickets     *auth.Tickets
+	Refused     *limiter.Refusals // credentials, by client address
+	Connects    *limiter.Limiter  // by user
+	Rate        *limiter.Rate     // of connects on this node
+	VisitorRate *limiter.Rate     // the same for visitors
+	Public      live.Public       // what visitors may watch; without it there are none
+	Schedule    *schedule.Scheduler
+	Publisher   *publishing.Publisher
+	Push        *push.Sender
+	Live        *live.Store    // optional
+	Watches     stream.Watches // required if clients watch live resources
+	History     *history.Log   // nil: refusals are not remembered
+	Logins      *login.Checker // nil without HERALD_AUTH_URL
+	Logouts     Logouts        // nil: no token is rejected because of a logout
 
 	// LogOutErased is the first step of an erasure. Optional.
 	LogOutErased api.ErasureLogout
@@ -144,6 +146,7 @@ type Server struct {
 	cookieRefusals *cookieRefusals
 	wrongKeys      *wrongKeys
 	unreadLog      redisx.Throttle
+	sharedLog      redisx.Throttle
 
 	// backendBodies says for each request with a large body whether a backend has sent it. fasthttp clears the headers
 	// of a chunked body that is too large, before it calls the error handler.
@@ -178,6 +181,7 @@ func New(d Deps, o Options) (*Server, error) {
 	s.wrongKeys = &wrongKeys{ctx: s.ctx, log: o.Log}
 	s.backendBodies.Life = readTimeout
 	s.unreadLog.Every = time.Minute
+	s.sharedLog.Every = time.Minute
 	so := stream.Options{Ping: o.Ping, SessionCheck: o.SessionCheck, Ticket: d.Tickets.Issue, Contact: s.contact, Turn: s.own.Wait, Charge: s.chargeRead, History: d.History, Log: o.Log, Panicked: s.panicked}
 	if d.Logouts != nil {
 		so.RecentLogout = func(userID string) time.Time { return d.Logouts.Recent(userID).Cutoff }

@@ -32,7 +32,7 @@ func (s *Server) ws(c *fiber.Ctx) error {
 	}
 	request, response, err := checkHandshake(c)
 	if err == nil {
-		err = s.enter()
+		err = s.enter(c)
 	}
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (s *Server) ws(c *fiber.Ctx) error {
 func (s *Server) events(c *fiber.Ctx) error {
 	a, err := s.admit(c, auth.OriginOfEvents, overSSE)
 	if err == nil {
-		err = s.enter()
+		err = s.enter(c)
 	}
 	if err != nil {
 		return s.refuseEvents(c, err)
@@ -165,9 +165,12 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 		return a, errDraining
 	}
 	if over != overPolls {
-		if retryAfter := s.Rate.Full(); retryAfter > 0 { // enter counts the client later
+		if retryAfter := s.rateFor(c).Full(); retryAfter > 0 { // enter counts the client later
 			return a, tooManyConnects(retryAfter)
 		}
+	}
+	if isVisitor(c) {
+		return s.admitVisitor(c, over)
 	}
 	v, err := s.visit(c, rule, over)
 	if err != nil {
@@ -181,10 +184,7 @@ func (s *Server) admit(c *fiber.Ctx, rule auth.OriginRule, over transportKind) (
 			s.History.Add(history.Event{What: history.Refused, UserID: v.UserID, Why: translate(err).code})
 		}
 	}()
-	if a, err = position(c); err != nil {
-		return a, err
-	}
-	if a.Watches, err = s.watches(c, v.UserID); err != nil {
+	if a, err = s.wishes(c, v.UserID, over); err != nil {
 		return a, err
 	}
 	a.SetPrincipal(v.Principal)
@@ -218,10 +218,32 @@ func countsAsRequest(c *fiber.Ctx, over transportKind) bool {
 	return over <= overPolls || c.Method() == fiber.MethodPost
 }
 
-// watches returns the live resources that the body of a POST for an event stream or a poll names.
-func (s *Server) watches(c *fiber.Ctx, userID string) ([]notify.Watch, error) {
+// wishes returns what a request for a stream asks for: its position, and its live resources.
+func (s *Server) wishes(c *fiber.Ctx, userID string, over transportKind) (a stream.Admission, err error) {
+	a, err = position(c)
+	if err != nil {
+		return a, err
+	}
+
+	a.Watches, err = watches(c)
+	s.own.Charge(userID, len(a.Watches)*watchWeight/requestWeight)
+
+	if err != nil || !hasFlag(c.Context(), "raw") {
+		return a, err
+	}
+	if len(a.Watches) != 1 || over != overSSE || c.Method() == fiber.MethodPost {
+		return a, &notify.FieldError{Field: "raw", Problem: "needs GET /events with exactly one watch"}
+	}
+
+	watch := notify.Watch{Thing: a.Watches[0].Thing, Seq: int64(a.Resume), Answered: true}
+
+	return stream.Admission{Raw: true, Watches: []notify.Watch{watch}}, nil
+}
+
+// watches returns the live resources that the body of a POST names, or the query of a GET.
+func watches(c *fiber.Ctx) ([]notify.Watch, error) {
 	if c.Method() != fiber.MethodPost {
-		return nil, nil
+		return notify.ParseWatchQuery(queryValues(c, "watch"), queryValues(c, "workspace"))
 	}
 
 	body, err := jsonBody(c)
@@ -229,16 +251,13 @@ func (s *Server) watches(c *fiber.Ctx, userID string) ([]notify.Watch, error) {
 		return nil, err
 	}
 
-	watches, err := notify.ParseWatches(body)
-	s.own.Charge(userID, len(watches)*watchWeight/requestWeight)
-
-	return watches, err
+	return notify.ParseWatches(body)
 }
 
 // enter counts an admitted client in the node's rate of connects, right before its connection is
 // taken over. So neither bad credentials nor a page that asks why its upgrade failed use it up.
-func (s *Server) enter() error {
-	if retryAfter := s.Rate.Allow(); retryAfter > 0 {
+func (s *Server) enter(c *fiber.Ctx) error {
+	if retryAfter := s.rateFor(c).Allow(); retryAfter > 0 {
 		return tooManyConnects(retryAfter)
 	}
 	return nil

@@ -13,16 +13,16 @@ func Transport(f hub.Framing) string {
 	switch f {
 	case webSocket, libraryCommands:
 		return "WebSocket"
-	case eventStream:
+	case eventStream, rawEvents:
 		return "event stream"
 	}
 	return "polling"
 }
 
-// remember notes why a connection has ended. A poll that was answered is no event.
+// remember notes why a connection has ended. A poll that was answered is no event, and visitors have no history.
 func (s *Streams) remember(sock *hub.Socket) {
 	v := sock.View()
-	if v.Framing == pollFrames && v.Code < notify.CloseExpired {
+	if sock.Visitor || v.Framing == pollFrames && v.Code < notify.CloseExpired {
 		return
 	}
 	why := history.Lost

@@ -37,7 +37,9 @@ func (st *stream) base() *stream { return st }
 // The socket joins, then the broker subscribes to the user's messages, then the state is read:
 // what is announced from then on is either in the pages that catchUp reads or noticed by GoLive.
 func (st *stream) join(a Admission, r receiver) {
-	if failpoint.On(failpoint.ReadBeforeJoin) {
+	if a.Visitor || a.Raw {
+		st.joinToWatch(a, r)
+	} else if failpoint.On(failpoint.ReadBeforeJoin) {
 		st.readThenJoin(a, r)
 	} else if st.enter(a, r) {
 		state, err := st.subscribe(a.UserID)
@@ -191,7 +193,7 @@ func (st *stream) End() {
 }
 
 // helloFeatures tells clients which optional fields an ack frame may have, and that they can watch live resources.
-var helloFeatures = []string{"ack.after", "ack.hidden", "live"}
+var helloFeatures = []string{"ack.after", "ack.hidden", "live", "live.append"}
 
 func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 	h := struct {

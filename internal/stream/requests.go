@@ -37,6 +37,9 @@ func (st *stream) message(text bool, data []byte, flush func()) (ping bool, code
 		st.s.Watches.Watch(st.sock, f.Watch)
 	case f.Kind == notify.ClientUnwatch:
 		st.s.Watches.Unwatch(st.sock, f.Watch.Thing)
+	case st.sock.Visitor:
+		flush()
+		st.reject(errors.New("a visitor can send only watch, unwatch and ping"))
 	default:
 		st.request(f)
 	}

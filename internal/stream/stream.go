@@ -210,6 +210,8 @@ type Admission struct {
 	ByTicket  bool         // a ticket proved the client: its session is looked up after the join
 
 	Watches []notify.Watch // the live resources that an event stream or poll watches
+	Visitor bool           // the client has no user, and UserID stands for its address
+	Raw     bool           // an event stream has only the text of its one watch
 
 	until time.Time // when a poll ends; zero: never
 }
@@ -253,7 +255,11 @@ func (s *Streams) OpenWebSocket(conn transport.Conn, head, early []byte, a Admis
 // OpenEvents is OpenWebSocket for server-sent events. It appends the stream's opening
 // to head, which should have room for OpeningBytes.
 func (s *Streams) OpenEvents(conn transport.Conn, head, early []byte, a Admission) error {
-	return s.serve(conn, conn, appendOpening(head), early, a, eventStream, &eventsStream{})
+	framing := eventStream
+	if a.Raw {
+		framing = rawEvents
+	}
+	return s.serve(conn, conn, appendOpening(head), early, a, framing, &eventsStream{})
 }
 
 // serve reads from conn and writes to out. It also closes the connection after a panic.
@@ -285,6 +291,7 @@ func (s *Streams) begin(conn transport.Conn, out hub.Transport, head []byte, a A
 	st.sock = s.Hub.NewSocket(a.UserID, a.Session, f, out)
 	st.sock.SetDeadline(a.until)
 	st.sock.Data, st.sock.Resumed, st.sock.Quiet = st, a.Resuming, a.Quiet
+	st.sock.Visitor = a.Visitor
 	s.open.add()
 	st.sock.Cork(head)
 	return &opening{receiver: r, conn: conn, a: a}

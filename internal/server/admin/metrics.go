@@ -33,6 +33,7 @@ var desc = module.NewMetric
 
 var (
 	descConnections   = desc("connections", "Open connections on this node.")
+	descVisitors      = desc("visitors", "Open connections without a user on this node. They also count in herald_connections.")
 	descUsers         = desc("users", "Users with an open connection on this node.")
 	descReady         = desc("ready", "1 while this node accepts new clients: it receives its own canary and is not draining.")
 	descPublished     = desc("notifications_published_total", "Notifications that this node has published, once for each recipient. Scheduled ones count when they are due, and a broadcast counts once for each copy. Idempotent retries and muted notifications are left out.")
@@ -111,6 +112,7 @@ func (c collector) collectHub(m sink) {
 	sockets, users := c.Hub.Count()
 	m.Gauge(descConnections, float64(sockets))
 	m.Gauge(descUsers, float64(users))
+	m.Gauge(descVisitors, float64(c.Hub.Visitors()))
 	h := c.Hub.Stats()
 	m.Count(descDelivered, h.Delivered)
 	m.Count(descAbsent, h.Absent)
