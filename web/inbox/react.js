@@ -36,9 +36,10 @@ const noInbox = {...nothing, unreadHere: 0};
  * Creates a client and returns it. The client stays connected for as long as the component is mounted. The hook returns
  * `undefined` during server rendering, and until the component has mounted.
  *
- * The hook creates a new client when `url` or `options.user` changes, or when `options.token` is a string and changes.
- * The client always calls the newest `token` function, and the other options are only read when a client is created.
- * Setting `user` to `null` logs the user out, and the hook then returns `undefined`.
+ * The hook creates a new client when `url`, `options.user` or `options.visitor` changes, or when `options.token` is a
+ * string and changes. The client always calls the newest `token` function, and the other options are only read when a
+ * client is created. Setting `user` to `null` logs the user out, and the hook then returns `undefined`, or a visitor's
+ * client if `visitor` is set. A visitor's client is never replaced because of `user` or `token`.
  *
  * @template [Message=any]
  * @param {string} [url] The address of the gateway. The default is `/ws`.
@@ -49,8 +50,8 @@ export function useHerald(url = '/ws', options = {}) {
   const [made, setMade] = useState(/** @type {{herald: Herald<Message>, key: string}|undefined} */ (undefined));
   const newest = useRef(options);
   useBeforePaint(() => { newest.current = options; }); // before the last client ends, below
-  const {token, user} = options;
-  const key = JSON.stringify([url, typeof token === 'function' || token, {user}]);
+  const {token, user, visitor} = options.visitor ? {visitor: true} : options;
+  const key = JSON.stringify([url, typeof token === 'function' || token, {user, visitor}]);
   useEffect(() => {
     if (user === null) return;
     const renew = async () => /** @type {() => string|Promise<string>} */ (newest.current.token)();
@@ -236,7 +237,7 @@ export function useViewing(herald, about, {workspace} = {}) {
 
 /**
  * @template [Value=any]
- * @typedef {{message?: Value, seq?: number, missed?: boolean, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
+ * @typedef {{message?: Value, messages: Value[], seq?: number, missed?: boolean, viewers?: import('herald-client').Viewers, denied: boolean, error?: Error}} LiveState
  */
 
 /**
@@ -244,7 +245,7 @@ export function useViewing(herald, about, {workspace} = {}) {
  * @typedef {import('herald-client').LiveOptions & {onUpdate?: (update: import('herald-client').LiveUpdate<Value>) => void}} UseLiveOptions
  */
 
-const notWatched = /** @type {LiveState} */ ({denied: false});
+const notWatched = /** @type {LiveState} */ ({messages: [], denied: false});
 
 /**
  * Watches a live resource for as long as the component is mounted. It works like the client's `live()` method.
@@ -252,8 +253,10 @@ const notWatched = /** @type {LiveState} */ ({denied: false});
  * The hook returns an object with these properties:
  *
  * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
- *   have through `since`, and after a denial or a logout.
- * - `missed`: Whether an update may have been skipped since the one that your component last rendered.
+ *   have through `since`, and after a denial or a logout. `message` is also `undefined` while the list has appends.
+ * - `messages`: The resource's whole list, oldest first, as in `LiveUpdate`. It is empty whenever `seq` is `undefined`.
+ * - `missed`: Whether an update may have been skipped since the one that your component last rendered. Appends that
+ *   React renders together don't count, because `messages` has them all.
  * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
  * - `denied`: Whether the user has no access, or the resource can't be watched.
  * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
@@ -288,8 +291,11 @@ export function useLive(herald, about, options = {}) {
           changed();
         };
         const start = (/** @type {number|undefined} */ since) => herald.live(about, (update) => {
-          const missed = update.missed || state.seq !== renderedSeq.current;
-          set({message: update.message, seq: update.seq, missed, viewers: state.viewers, denied: false});
+          const {message, messages, added, seq} = update;
+          const unrendered = state.seq !== renderedSeq.current;
+          const missed = update.missed || (unrendered && (added === messages || Boolean(state.missed)));
+
+          set({message, messages, seq, missed, viewers: state.viewers, denied: false});
           newest.current.onUpdate?.(update);
         }, {
           workspace,
@@ -298,7 +304,7 @@ export function useLive(herald, about, options = {}) {
           refetch: newest.current.refetch,
           background: newest.current.background,
           denied(error) {
-            set({denied: true, error});
+            set({...notWatched, denied: true, error});
             newest.current.denied?.(error);
           },
           viewers(viewers) {

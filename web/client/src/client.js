@@ -42,7 +42,13 @@ export class Client extends Emitter {
       shows: this.shows.bind(this),
       inbox: (query) => this.inbox(query),
     }, url, options, parts);
-    endPushAtLogout(this);
+    if (!options.visitor) endPushAtLogout(this);
+  }
+
+  /** The tab, for a method that needs a user. */
+  get #userTab() {
+    if (this.#tab.visitor) throw new Error('A visitor can only watch live resources. This method needs a user.');
+    return this.#tab;
   }
 
   /** The state of the connection: `connecting`, `open`, `waiting` or `closed`. All tabs share the same state. */
@@ -50,9 +56,9 @@ export class Client extends Emitter {
 
   /**
    * The ID of the user whose notifications the client receives. It is `undefined` before the first `open` event, and
-   * between a `clear` event and the next `open`.
+   * between a `clear` event and the next `open`. A visitor never has one.
    */
-  get userId() { return this.#tab.login.userId; }
+  get userId() { return this.#tab.visitor ? undefined : this.#tab.login.userId; }
 
   /**
    * The ID of the user that the client expects to connect as, because it is resuming from that user's saved position.
@@ -101,7 +107,7 @@ export class Client extends Emitter {
    */
   read(upTo) {
     if (!Number.isSafeInteger(upTo) || upTo < 0) throw new TypeError('read: upTo must be a notification id');
-    this.#tab.stream.read(upTo);
+    this.#userTab.stream.read(upTo);
   }
 
   /** Marks all of the user's notifications as read. */
@@ -113,7 +119,7 @@ export class Client extends Emitter {
    * @param {unknown} [upTo] The ID of the newest notification that you showed. Any value that isn't a number means all
    *   notifications, so it does no harm if an event listener passes on its event.
    */
-  seen(upTo) { this.#tab.stream.seen(typeof upTo === 'number' ? upTo : undefined); }
+  seen(upTo) { this.#userTab.stream.seen(typeof upTo === 'number' ? upTo : undefined); }
 
   /**
    * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
@@ -123,7 +129,7 @@ export class Client extends Emitter {
    * @param {{read?: boolean, archived?: boolean}} as
    * @returns {undefined}
    */
-  mark(id, {read, archived}) { this.#tab.stream.mark(id, {read, archived}); }
+  mark(id, {read, archived}) { this.#userTab.stream.mark(id, {read, archived}); }
 
   /**
    * Fetches one page of the user's stored notifications, and resolves to a `Page`. The newest notification comes first,
@@ -133,7 +139,7 @@ export class Client extends Emitter {
    * @returns {Promise<import('./types.js').Page<Message>>}
    */
   async inbox(query = {}) {
-    const page = await this.#tab.api.ask('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
+    const page = await this.#userTab.api.ask('inbox', {...query, before: query.before ?? (query.after === undefined ? '' : undefined)});
 
     this.#tab.stream.acks.plan(); // a list that has changed its filter may now show what came earlier
     return page;
@@ -148,7 +154,7 @@ export class Client extends Emitter {
    *   `workspace` and `kind` select notifications as they do in a `Query`. `about` names up to 100 resources.
    * @returns {Promise<{unread: number, kinds: Record<string, number>, workspaces: Record<string, number>, about?: Record<string, number>}>}
    */
-  counts(query) { return this.#tab.api.ask('inbox/counts', query); }
+  async counts(query) { return this.#userTab.api.ask('inbox/counts', query); }
 
   /**
    * Marks the notifications about one resource as read, on all of the user's devices. If the client is offline, the
@@ -159,7 +165,7 @@ export class Client extends Emitter {
    *   one workspace and the notifications that have none (`workspace`), or to the notifications up to an ID (`upTo`).
    * @returns {Promise<void>}
    */
-  async readAbout(about, only) { await this.#tab.api.ask('inbox/read', {workspace: []}, {...only, about: about ?? null}); }
+  async readAbout(about, only) { await this.#userTab.api.ask('inbox/read', {workspace: []}, {...only, about: about ?? null}); }
 
   /**
    * Tells the client that the page is showing a resource, such as an issue. While the user is looking at the page, the
@@ -180,26 +186,27 @@ export class Client extends Emitter {
       if (name !== 'workspace') throw new TypeError(`view has no option ${name}`); // ignoring it would read more
     }
 
-    return this.#tab.viewing.add({about: String(about), workspace: workspace ? String(workspace) : undefined});
+    return this.#userTab.viewing.add({about: String(about), workspace: workspace ? String(workspace) : undefined});
   }
 
   /**
    * Watches a live resource, and calls your handler with its current state and then with each update. Your backend must
-   * have granted the user access. Returns a function that stops watching. A logout, a different user and `close()` stop
-   * it too.
+   * have granted the user access, unless the resource is public. Returns a function that stops watching. A logout, a
+   * different user and `close()` stop it too.
    *
-   * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. A tab
-   * that has been hidden for ten seconds stops watching, and catches up when it is shown.
+   * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. Appended
+   * messages arrive in order and once each, for as long as Herald has them. A tab that has been hidden for ten seconds
+   * stops watching, and catches up when it is shown.
    *
    * Once you have called this method, the client reports a notification as shown only if a `notification` listener shows
    * it. So a page that only watches resources doesn't cancel the user's emails.
    *
-   * All of a browser's tabs together can watch 50 resources. The client loads the file `live.js` when a tab first calls
+   * All of a browser's tabs together can watch 200 resources. The client loads the file `live.js` when a tab first calls
    * this method.
    *
    * @template [Value=any]
    * @param {string|number} about Your name for the resource, such as `ticket:17`.
-   * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, seq, missed}`.
+   * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, messages, added, seq, missed}`.
    * @param {import('./types.js').LiveOptions} [options] The resource's `workspace`, the `since` that your page already
    *   has, the functions `renew`, `denied` and `viewers`, and the flags `refetch` and `background`.
    * @returns {() => void}
@@ -246,7 +253,7 @@ export class Client extends Emitter {
    *   workspace of those resources.
    * @returns {Promise<{mutes: import('./types.js').Mute<Message>[], next: string|null}>}
    */
-  mutes(query) { return this.#tab.api.ask('inbox/mutes', {...query, workspace: query?.workspace || []}); }
+  async mutes(query) { return this.#userTab.api.ask('inbox/mutes', {...query, workspace: query?.workspace || []}); }
 
   /**
    * The name is a parameter, because a proxy may decode a `/` in the path.
@@ -257,7 +264,7 @@ export class Client extends Emitter {
    * @param {{workspace?: string}} [options]
    */
   #setMute(method, about, {workspace} = {}) {
-    const tab = this.#tab;
+    const tab = this.#userTab;
     const {logins} = tab.api;
 
     // No await, which TypeScript fails to convert to ES5 in this class's private methods.
@@ -283,7 +290,7 @@ export class Client extends Emitter {
    * @param {string} action The action's ID.
    * @returns {Promise<void>}
    */
-  async act(id, action) { await this.#tab.api.ask('inbox/action', {}, {id, action}); }
+  async act(id, action) { await this.#userTab.api.ask('inbox/action', {}, {id, action}); }
 
   /**
    * Sends an HTTP request to the gateway with the user's credentials, and resolves to the `Response`. Use it for routes
@@ -292,7 +299,7 @@ export class Client extends Emitter {
    * @param {string} path The path, relative to the gateway's address, such as `push/key`.
    * @param {RequestInit} [init] The method, body and other options, as for `fetch()`.
    */
-  async request(path, init) { return this.#tab.api.request(path, init); }
+  async request(path, init) { return this.#userTab.api.request(path, init); }
 
   /**
    * Calls your function for each new notification, but in only one of the browser's tabs. Use it to show a toast or
@@ -312,7 +319,7 @@ export class Client extends Emitter {
    * @returns {() => void}
    */
   toast(show, shows) {
-    const {listeners} = this.#tab.toaster;
+    const {listeners} = this.#userTab.toaster;
     const off = this.on('notification', () => {}, shows); // it counts as a listener for the acks
     listeners.set(show, shows);
 
@@ -339,7 +346,7 @@ export class Client extends Emitter {
    * of the user's tabs, and deletes the saved position. It also ends the browser's Web Push subscription. If the page
    * is left before that is done, the next page that loads the client finishes it.
    *
-   * It doesn't revoke the user's session or token.
+   * It doesn't revoke the user's session or token. For a visitor, it does nothing.
    */
   logout() { this.#tab.logout(); }
 

@@ -16,6 +16,7 @@ const TICKET_LIFE = 570_000; // ms, half a minute less than the gateway's
 const POLLING = 2; // its index among the transports
 const MAX_FRAME = 4_096; // bytes; for a longer frame the gateway closes
 export const MAX_TIMER = 2 ** 31 - 1; // ms; a longer setTimeout fires at once
+const OLD_NODE = 'The gateway is too old for visitors.';
 const LOG_IN = 'Log in again, then call reconnect().';
 
 /** What to do about a closed connection, by code. */
@@ -258,7 +259,9 @@ export class Connection {
     const family = Math.floor(code / 100);
     if (!this.openedAt && !blocked && !status && family < 40) return this.#probe(1);
     const {lost} = this;
-    if (lost && !this.#ticketed && [401, 4001, 4002].includes(code)) {
+    const unauthorized = [401, 4001, 4002].includes(code);
+    if (unauthorized && this.#o.gateway.visitor) return this.#retry(OLD_NODE); // with the code, watchers would be denied
+    if (lost && !this.#ticketed && unauthorized) {
       const left = lost.until - Date.now(); // a tab that has taken over may have been early
       return left > 0 ? this.#retry(lost.said, lost.code, left, true) : this.closeAs(lost);
     }
@@ -331,7 +334,8 @@ export class Connection {
   #close(said, code, returns) {
     this.stop();
     this.lost = undefined;
-    const reason = code ? `The gateway ${code < 1000 ? 'refused' : 'closed'} the connection (${code}): ${said}. ${ADVICE[code] ?? ''}`.trim() : said;
+    const advice = this.#o.gateway.visitor ? {} : ADVICE;
+    const reason = code ? `The gateway ${code < 1000 ? 'refused' : 'closed'} the connection (${code}): ${said}. ${advice[code] ?? ''}`.trim() : said;
     this.#o.changed({state: 'closed', reason, code, returns});
   }
 
@@ -380,6 +384,8 @@ export class Connection {
 
   /** @param {import('./types.js').Hello} hello */
   #opened(hello) {
+    if (this.#o.gateway.visitor && !hello.visitor) return this.#retry(OLD_NODE); // it has taken the browser's cookies
+
     const time = now();
     this.#phase = 'open';
     this.openedAt = this.#pingedAt = time;

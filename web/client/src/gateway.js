@@ -13,6 +13,9 @@ import {onAbort} from './listen.js';
 
 /** Where the gateway is, and requests to it. */
 export class Gateway {
+  /** Requests then have no credentials, and name no user. */
+  visitor;
+
   #env;
   #query;
   #shownUser;
@@ -23,8 +26,9 @@ export class Gateway {
    * @param {string|URL} url the gateway or its /ws, relative to the page or absolute
    * @param {() => string|undefined} shownUser whom the page belongs to, if that is known
    * @param {() => void} otherUser is called when the gateway says that the credentials are not that user's
+   * @param {boolean} [visitor]
    */
-  constructor(env, url, shownUser, otherUser) {
+  constructor(env, url, shownUser, otherUser, visitor) {
     let text = String(url);
     // No relative URLs without a page, and no URL class that some runtimes have only in part.
     if (!/^\w+:/.test(text)) text = new URL(text, env.document?.baseURI ?? env.location?.href).href;
@@ -33,6 +37,8 @@ export class Gateway {
     this.#shownUser = shownUser;
     this.#otherUser = otherUser;
     this.#query = query ? query.split('&') : [];
+    this.visitor = visitor;
+    if (visitor) this.#query.push('visitor');
     /** Without a slash at the end. */
     this.base = base.replace(/^ws/, 'http');
   }
@@ -73,7 +79,7 @@ export class Gateway {
     const headers = token ? {Authorization: `Bearer ${token}`} : {};
     if (init?.body) headers['Content-Type'] = 'application/json';
 
-    const response = await this.#env.fetch(url, {headers, credentials: 'include', ...init});
+    const response = await this.#env.fetch(url, {headers, credentials: this.visitor ? 'omit' : 'include', ...init});
     if (response.status !== 400) return response;
 
     // A request for a former user says nothing about the one whom the page shows by now.

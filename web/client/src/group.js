@@ -422,7 +422,7 @@ export class Group {
 
     if (m.state && m.state.state !== 'open') {
       if (m.state.state !== state) this.#takeStatus(m);
-    } else if (!this.#ownHello || last === undefined || m.at > last) {
+    } else if (!tab.visitor && (!this.#ownHello || last === undefined || m.at > last)) {
       this.#startCatchUp(m);
     } else if (m.state) {
       if (state !== 'open' && tab.accept(m.hello)) tab.setStatus(m.state);

@@ -55,7 +55,7 @@ export class HttpWatches {
   holdBack(frame) { return Boolean(this.#held?.push(frame)); }
 
   async #replace() {
-    const {env, api, connection, login} = this.#tab;
+    const {env, api, connection, stream} = this.#tab;
     const link = new AbortController();
     const held = /** @type {object[]} */ ([]);
     const stop = () => link.abort();
@@ -91,7 +91,7 @@ export class HttpWatches {
       this.#replaceAt = Infinity;
       finish(MIN_INTERVAL);
 
-      if (hello.userId === login.user) this.#continueFrom(hello);
+      if (hello.userId === stream.hello?.userId) this.#continueFrom(hello);
       else connection.heard(hello);
     };
 

@@ -9,12 +9,18 @@
 //     confirming  asks after a `renew` that has not failed, so a denial is final
 //     retrying    asks after a `renew` that has failed, so a denial is not
 //     ended
+//
+// A resource holds a list of messages. The machine knows only the page's position in it, and tells the watcher what to add
+// or replace. A frame that does not fit that position is a doubt too, so the page never gets a list with a hole.
+
+export const MAX_MESSAGES = 10_000; // that a page's list keeps
 
 const RETRY_MIN = 1_000; // ms
 const RETRY_MAX = 30_000; // ms
 const DENIED_RETRY_MAX = 300_000; // ms
 const JITTER = 2_000; // ms, at most, that are added to a denial's `retryIn`
 const SAME_END = 250; // ms by which two estimates of one grant's end may differ
+const REPLAY_SILENCE = 30_000; // ms without a frame after which a reset is given up, because a failover may have lost its end
 
 /**
  * @typedef {'asking'|'watching'|'refreshing'|'waiting'|'renewing'|'confirming'|'retrying'|'ended'} Phase
@@ -28,6 +34,8 @@ const SAME_END = 250; // ms by which two estimates of one grant's end may differ
  * @property {Phase} phase
  * @property {Link} network
  * @property {number} seq of the last update that the page has, or NaN
+ * @property {Replay} [replay] while the whole list is arriving
+ * @property {number} replayUntil when `replay` needs its next frame
  * @property {boolean} blank the page has heard `denied` or `clear` last
  * @property {boolean} stale the page's data must be fetched again
  * @property {number} grantEnd
@@ -37,7 +45,40 @@ const SAME_END = 250; // ms by which two estimates of one grant's end may differ
  */
 
 /**
- * @typedef {{seq: number, prev?: number, missed?: boolean, message?: unknown, expiresIn?: number}} Frame
+ * @typedef {object} Frame
+ * @property {number} seq
+ * @property {number} [prev]
+ * @property {unknown} [message]
+ * @property {unknown[]} [append]
+ * @property {boolean} [reset] the whole list begins with this frame
+ * @property {number} [last] the `seq` with which that list ends
+ * @property {boolean} [trimmed] that list has lost its beginning
+ * @property {boolean} [missed] an update may have come and expired, although `prev` is 0
+ * @property {number} [expiresIn] ms until the grant ends; only in an answer
+ */
+
+/**
+ * The frames of a reset so far. They are linked, so that a further frame copies nothing.
+ *
+ * @typedef {object} Replay
+ * @property {Frame} first
+ * @property {Frame} newest
+ * @property {Replay} [before] the replay without `newest`
+ * @property {boolean} missed applies if the frames replace the page's list
+ */
+
+/**
+ * @typedef {object} Change what the page is told
+ * @property {number} seq
+ * @property {boolean} missed
+ * @property {unknown[]} added
+ * @property {boolean} [replaces] `added` is the whole list
+ * @property {boolean} [plain] `added` is one plain update
+ */
+
+/** @typedef {{replay?: Replay, change?: Change}} Outcome what a frame means for the page's list */
+
+/**
  * @typedef {{type: 'tick'|'cleared'|'unauthorized'|'late'}
  *   | {type: 'network', network: Link}
  *   | {type: 'frame', frame: Frame, repeated?: boolean}
@@ -45,7 +86,7 @@ const SAME_END = 250; // ms by which two estimates of one grant's end may differ
  *   | {type: 'error', error: Error}
  *   | {type: 'renewed', failed: boolean}} Event `late`: a `renew` has returned after it was aborted
  * @typedef {{type: 'ask'|'renew'|'abort'}
- *   | {type: 'update', value: import('./types.js').LiveUpdate}
+ *   | {type: 'update', change: Change}
  *   | {type: 'denied', error?: Error}} Effect
  * @typedef {[State, ...Effect[]]} Step
  */
@@ -67,13 +108,16 @@ export function initial(options) {
   const refetches = renewable && Boolean(options.refetch);
 
   return {
-    renewable, refetches, phase: 'asking', network: 'offline', seq: Number(options.since), blank: false,
+    renewable, refetches, phase: 'asking', network: 'offline', seq: Number(options.since), replayUntil: 0, blank: false,
     stale: refetches && options.since === undefined, grantEnd: 0, renewAt: Infinity, notBefore: 0, attempts: 0,
   };
 }
 
 /** Whether the watch takes frames that answer no question of its own. @param {State} state */
 export const isAnswered = ({phase}) => phase === 'watching' || phase === 'refreshing';
+
+/** Returns the `seq` from which the page's list can be continued, or NaN. A blank page has dropped its list. @param {State} state */
+export const positionOf = ({seq, blank}) => (blank ? NaN : seq);
 
 /** Whether the gateway should watch the resource. @param {State} state */
 export const isWanted = ({phase, network}) => network === 'online' && !['waiting', 'renewing', 'ended'].includes(phase);
@@ -108,6 +152,8 @@ export function next(state, event, now, random) {
 
   switch (event.type) {
     case 'tick':
+      if (state.replay && now >= state.replayUntil) return doubt(state);
+
       return now < dueAt(state) ? [state] : [{...state, phase: isAnswered(state) ? 'refreshing' : 'renewing', stale: false}, {type: 'renew'}];
 
     case 'network': {
@@ -138,13 +184,15 @@ export function next(state, event, now, random) {
 }
 
 /**
- * Forgets the grant, and a `renew` that is running. The next answer says when the grant ends.
+ * Forgets the grant, an incomplete reset and a `renew` that is running. The next answer says when the grant ends.
  *
  * @param {State} state
  * @returns {State}
  */
 function withoutAnswer(state) {
-  return {...state, phase: 'asking', stale: state.stale || (state.refetches && isRenewing(state)), grantEnd: 0, renewAt: Infinity};
+  const stale = state.stale || (state.refetches && isRenewing(state));
+
+  return {...state, phase: 'asking', replay: undefined, stale, grantEnd: 0, renewAt: Infinity};
 }
 
 /**
@@ -199,29 +247,118 @@ function denied(state, retryIn, now, random) {
 /**
  * @param {State} state
  * @param {Frame} frame
- * @param {boolean|undefined} repeated the frame only confirms the state that this connection already had
+ * @param {boolean|undefined} repeated the frame confirms or continues the state that this connection already had
  * @param {number} now
  * @param {number} random
  * @returns {Step}
  */
-function received(state, {seq, prev, message, expiresIn, missed: lost}, repeated, now, random) {
+function received(state, frame, repeated, now, random) {
+  const outcome = outcomeOf(state, frame, repeated);
+  if (!outcome) return doubt(state);
+
+  const {replay, change} = outcome;
+  const {expiresIn} = frame;
   const unbroken = isAnswered(state);
   const isAnswer = expiresIn !== undefined;
 
-  // 0 proves nothing, because an update may have come and expired. Only an unbroken watch rules that out.
-  const known = seq === state.seq && (seq > 0 || (repeated && unbroken));
-  const missed = !seq || prev !== state.seq || (!prev && (isAnswer || Boolean(lost)));
-  const tells = !known || state.blank;
-
   // Fetching again for an empty answer to the question that followed a fetch would never end.
-  const justFetched = isAnswer && !seq && state.phase !== 'asking' && (!unbroken || !state.seq);
-  const stale = state.stale || (state.refetches && tells && missed && !justFetched);
+  const justFetched = isAnswer && !change?.seq && state.phase !== 'asking' && (!unbroken || !state.seq);
+  const stale = state.stale || (state.refetches && Boolean(change?.missed) && !justFetched);
 
-  const after = {...state, phase: unbroken ? state.phase : /** @type {Phase} */ ('watching'), seq, blank: false, stale};
+  const phase = unbroken ? state.phase : 'watching';
+  const replayUntil = replay === state.replay ? state.replayUntil : now + REPLAY_SILENCE;
+  const after = {...state, phase, replay, replayUntil, stale, ...(change && {seq: change.seq, blank: false})};
   const step = /** @type {Step} */ ([isAnswer ? withGrant(after, expiresIn, now, random) : after]);
-  if (tells) step.push({type: 'update', value: {message, seq, missed}});
+  if (change) step.push({type: 'update', change});
 
   return step;
+}
+
+/**
+ * Returns undefined if the frame continues a list that the page does not have.
+ *
+ * @param {State} state
+ * @param {Frame} frame
+ * @param {boolean|undefined} repeated
+ * @returns {Outcome|undefined}
+ */
+function outcomeOf(state, frame, repeated) {
+  const {seq, prev, append} = frame;
+  const {replay} = state;
+  const position = positionOf(state);
+
+  if (frame.reset) return collected(state, replayFrom(state, frame, repeated));
+  if (frame.message !== undefined || !seq) return replaced(state, frame, repeated);
+
+  if (replay && seq === replay.newest.seq) return {replay};
+  if (replay && append && prev === replay.newest.seq) return collected(state, {...replay, newest: frame, before: replay});
+
+  if (seq === position) return {};
+  if (append && prev === position) return {change: {seq, missed: append.length > MAX_MESSAGES, added: append}};
+  if (append || prev === seq) return undefined;
+
+  // A node of 0.14.0 sends a list's `seq` without its messages. The page must not resume from there.
+  return replaced(state, {...frame, seq: 0}, repeated);
+}
+
+/**
+ * Handles a plain update, or the news that nothing is stored.
+ *
+ * @param {State} state
+ * @param {Frame} frame
+ * @param {boolean|undefined} repeated
+ * @returns {Outcome}
+ */
+function replaced(state, {seq, prev, message, expiresIn, missed: lost}, repeated) {
+  // 0 proves nothing, because an update may have come and expired. Only an unbroken watch rules that out.
+  const known = seq === positionOf(state) && (seq > 0 || (repeated && isAnswered(state)));
+  if (known) return {};
+
+  const missed = !seq || prev !== state.seq || (!prev && Boolean(expiresIn !== undefined || lost || state.replay));
+
+  return {change: {seq, missed, added: seq ? [message] : [], replaces: true, plain: seq > 0}};
+}
+
+/**
+ * @param {State} state
+ * @param {Frame} first a frame with `reset`
+ * @param {boolean|undefined} repeated
+ * @returns {Replay}
+ */
+function replayFrom(state, first, repeated) {
+  const {seq, replay} = state;
+
+  // These matter for a page that has 0, because another list may have come and gone meanwhile.
+  const hadBreak = !isAnswered(state) || (first.expiresIn !== undefined && !repeated) || first.missed;
+  const lostReplay = replay && (replay.missed || replay.first.seq !== first.seq);
+
+  const skipped = seq >= 0 && (first.prev !== seq || (!seq && (hadBreak || lostReplay)));
+
+  return {first, newest: first, missed: Boolean(first.trimmed || skipped)};
+}
+
+/**
+ * Once a reset is complete, the page gets what follows its own `seq`, or else the whole list.
+ *
+ * @param {State} state
+ * @param {Replay} replay
+ * @returns {Outcome}
+ */
+function collected(state, replay) {
+  const {first, newest: {seq}} = replay;
+  const position = positionOf(state);
+  if (seq < Number(first.last)) return {replay};
+  if (seq === position) return {};
+
+  const unknownFrames = [];
+  let rest = /** @type {Replay|undefined} */ (replay);
+  for (; rest && rest.newest.seq !== position; rest = rest.before) unknownFrames.push(rest.newest);
+
+  const continues = rest || (first.append && position > 0 && first.prev === position);
+  const added = unknownFrames.reverse().flatMap(({append, message}) => append ?? [message]);
+  const missed = (!continues && replay.missed) || added.length > MAX_MESSAGES;
+
+  return {change: {seq, missed, added, replaces: !continues}};
 }
 
 /**

@@ -1,8 +1,8 @@
 import {now} from './clock.js';
-import {dueAt, initial, isAnswered, isWanted, next} from './live-machine.js';
+import {byteLength, LIMITS, MAX_WORKSPACE} from './live-limits.js';
+import {dueAt, initial, isAnswered, isWanted, MAX_MESSAGES, next, positionOf} from './live-machine.js';
 import {report} from './target.js';
 
-const MAX_NAME = 128; // bytes in `about` and in `workspace`
 const RENEW_TIME = 15_000; // ms that the `renew` function may take
 const VIEWERS_INTERVAL = 1_000; // ms
 const NO_VIEWERS = '{"count":0,"users":[]}';
@@ -11,10 +11,11 @@ const NO_VIEWERS = '{"count":0,"users":[]}';
  * Whether the gateway accepts a name. It would reject a whole event stream for one invalid name.
  *
  * @param {string} name
+ * @param {number} maxBytes
  */
-function isValidName(name) {
+function isValidName(name, maxBytes) {
   try {
-    return !/%[01]|%7F|%C2%[89]/.test(encodeURIComponent(name)) && unescape(encodeURIComponent(name)).length <= MAX_NAME;
+    return !/%[01]|%7F|%C2%[89]/.test(encodeURIComponent(name)) && byteLength(name) <= maxBytes;
   } catch {
     return false; // half of a surrogate pair
   }
@@ -31,6 +32,7 @@ export class Watcher {
   #about;
   #workspace;
   #state;
+  #messages = /** @type {unknown[]} */ ([]); // the page's list; the page gets copies of this array
   #user = /** @type {string|undefined} */ (undefined); // for whom it first watched
   #wishId = Math.random(); // a new one asks the gateway again
 
@@ -55,9 +57,9 @@ export class Watcher {
     this.#workspace = options.workspace ? String(options.workspace) : undefined;
     this.#state = initial(options);
 
-    if (this.#about && isValidName(this.#about) && isValidName(this.#workspace ?? '')) return;
+    if (this.#about && isValidName(this.#about, LIMITS.aboutBytes) && isValidName(this.#workspace ?? '', MAX_WORKSPACE)) return;
 
-    this.#fail(`about must not be empty, and about and workspace must be at most ${MAX_NAME} bytes without control characters`);
+    this.#fail(`about must not be empty and must be at most ${LIMITS.aboutBytes} bytes, and workspace at most ${MAX_WORKSPACE} bytes, without control characters`);
     tab.liveCalls.delete(call);
   }
 
@@ -65,7 +67,10 @@ export class Watcher {
   get wish() {
     if (!isWanted(this.#state) || !this.#running) return undefined;
 
-    return {id: this.#wishId, about: this.#about, workspace: this.#workspace, slow: this.inBackground};
+    return {
+      id: this.#wishId, about: this.#about, workspace: this.#workspace, slow: this.inBackground,
+      seq: positionOf(this.#state) || undefined, unbroken: isAnswered(this.#state),
+    };
   }
 
   /** When `advance` has something to do. */
@@ -101,7 +106,7 @@ export class Watcher {
   forget() {
     if (!this.#user) return; // it began after the page had been cleared
 
-    this.#viewers = this.#toldViewers = '';
+    this.#dropData();
     this.#apply({type: 'cleared'});
   }
 
@@ -149,11 +154,11 @@ export class Watcher {
       case 'abort':
         return this.#abortRenewal();
 
-      case 'update': // each handler gets its own copy, which it may change
-        return this.#tell(this.#call[1], JSON.parse(JSON.stringify(effect.value)));
+      case 'update':
+        return this.#tellUpdate(effect.change);
 
       case 'denied':
-        this.#viewers = this.#toldViewers = '';
+        this.#dropData();
         return this.#tell(this.#options.denied, effect.error);
     }
   }
@@ -190,6 +195,27 @@ export class Watcher {
     env.clearTimeout(timer);
     this.#abortRenewal = () => {}; // the page may still be reading a response that it has returned
     this.#apply({type: 'renewed', failed: isPassing(status)});
+  }
+
+  #dropData() {
+    this.#messages = [];
+    this.#viewers = this.#toldViewers = '';
+  }
+
+  /**
+   * Each handler gets its own copy of a message, which it may change. That copy is made once, when the message arrives.
+   *
+   * @param {import('./live-machine.js').Change} change
+   */
+  #tellUpdate({seq, missed, added: shared, replaces, plain}) {
+    const added = /** @type {unknown[]} */ (JSON.parse(JSON.stringify(shared.slice(-MAX_MESSAGES))));
+    if (replaces) this.#messages = [];
+    for (const message of added) this.#messages.push(message);
+
+    const dropped = this.#messages.splice(0, this.#messages.length - MAX_MESSAGES);
+    const messages = replaces ? added : this.#messages.slice();
+
+    this.#tell(this.#call[1], {...(plain && {message: added[0]}), messages, added, seq, missed: missed || dropped.length > 0});
   }
 
   #tellViewers() {

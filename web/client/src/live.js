@@ -4,6 +4,7 @@
 //   - live-machine.js: state machine: what one call of `live()` tells the page, and when it renews its grant
 //   - live-watcher.js: runs that machine, and calls the page's functions
 //   - live-watches.js: the resources that one connection watches, for all tabs
+//   - live-limits.js: how much a connection may watch, and how fast it may change that
 //   - live-http.js: changes those resources on an event stream or a series of polls
 //
 // Tabs have a channel of their own for this, which outlives their membership in the group:
@@ -46,7 +47,7 @@ export class Live {
   #serving = false; // the other tabs have been asked for their wishes
 
   // While it follows another tab.
-  #posted = '[]'; // the last wishes, as JSON
+  #posted = ''; // the IDs of the last wishes
   #postedAt = 0; // now()
   #unserved = 0; // ticks since the leader last responded
 
@@ -84,9 +85,10 @@ export class Live {
     const network = status.state === 'open' ? 'online' : 'offline';
 
     const watchers = this.#currentWatchers();
-    const active = watchers.filter((watcher) => running && (!hiddenForLong || watcher.inBackground));
-    for (const watcher of watchers) watcher.advance(active.includes(watcher) ? network : 'asleep');
+    const isActive = (/** @type {Watcher} */ watcher) => running && (!hiddenForLong || watcher.inBackground);
+    for (const watcher of watchers) watcher.advance(isActive(watcher) ? network : 'asleep');
 
+    const active = watchers.filter(isActive);
     const wishes = active.flatMap((watcher) => watcher.wish ?? []);
     const follows = group && !group.hasConnection;
 
@@ -131,7 +133,7 @@ export class Live {
     if (!this.#channel) return;
 
     this.#channel.onmessage = ({data}) => this.#receive(data);
-    this.#posted = '[]';
+    this.#posted = '';
     this.sync();
   }
 
@@ -143,13 +145,13 @@ export class Live {
    */
   #post(wishes) {
     const {tabGroup: group} = this.#tab;
-    const text = JSON.stringify(wishes);
+    const ids = wishes.map(({id}) => id).join(); // a new `seq` alone is not worth a message
     const repeat = wishes.length > 0 && now() >= this.#postedAt + TICK;
 
     if (!wishes.length) this.#unserved = 0;
-    if (text === this.#posted && !repeat) return;
+    if (ids === this.#posted && !repeat) return;
 
-    this.#posted = text;
+    this.#posted = ids;
     this.#channel?.postMessage({from: this.#id, wishes});
     if (!wishes.length) return;
 
@@ -208,7 +210,7 @@ export class Live {
     if (served === this.#id) this.#unserved = 0;
 
     if (connected) {
-      this.#posted = '[]';
+      this.#posted = '';
       this.sync();
     }
 

@@ -1,6 +1,9 @@
 /** The close code of a revoked session. `logout()` closes with it too. */
 export const REVOKED = 4002;
 
+/** Stands in for a visitor's user, so that visitors' tabs form a group of their own. No user's ID has a control character. */
+export const VISITOR = '\n';
+
 /**
  * - `unknown`: no hello yet. `user` is a guess from the storage, and any user's hello is accepted.
  * - `active`: the page shows `user`. Only in this state does the client have a `userId`.
@@ -64,11 +67,13 @@ export class Login {
 
   /**
    * The only place where the state changes, and where the page gets `clear`. An event without an entry in
-   * NEXT keeps the state, but a logout clears the page in every state.
+   * NEXT keeps the state, but a logout clears the page in every state. A visitor's page is never cleared.
    *
    * @param {LoginEvent} event
    */
   transition(event) {
+    if (this.#tab.visitor && event !== 'greeted') return;
+
     const from = this.#state;
     this.#state = NEXT[from][event] ?? from;
     this.guess = undefined;

@@ -1,7 +1,7 @@
 import {Api} from './api.js';
 import {Connection} from './connection.js';
 import {Gateway} from './gateway.js';
-import {Login, loginEventOf, REVOKED} from './login.js';
+import {Login, loginEventOf, REVOKED, VISITOR} from './login.js';
 import {followPage, isVisible} from './page.js';
 import {Renewal} from './renewal.js';
 import {Stream} from './stream.js';
@@ -37,6 +37,7 @@ import {Viewing} from './viewing.js';
  * A tab joins its user's group as soon as it has a user, from the storage or from a hello. Until then it
  * has a connection of its own. It leaves the group when it is frozen, on `close()` and `reconnect()`, and
  * when the credentials are another user's. A logout does not end the membership, so the tab hears of the next login.
+ * A visitor's tab has the user VISITOR from the start.
  */
 export class Tab {
   /** The connection's state, as the page is told. In a group it is usually the leader's. Changed by setStatus. */
@@ -55,6 +56,7 @@ export class Tab {
 
   // Static after construction.
   liveCalls = /** @type {Set<LiveCall>} */ (new Set()); // that have not been stopped
+  visitor;
   env;
   client;
   api;
@@ -80,6 +82,10 @@ export class Tab {
    * @param {import('./client.js').Parts} parts
    */
   constructor(client, url, options, parts) {
+    const {visitor} = options;
+    if (visitor) options = {...options, token: undefined, since: undefined, store: false};
+
+    this.visitor = visitor;
     this.env = parts.env ?? globalThis;
     this.client = client;
     this.#options = options;
@@ -87,13 +93,13 @@ export class Tab {
     this.#since = options.since;
     this.#Group = options.share === false ? undefined : parts.Group;
 
-    const gateway = new Gateway(this.env, url, () => this.login.shownUser, () => this.#requestRejected());
+    const gateway = new Gateway(this.env, url, () => (visitor ? undefined : this.login.shownUser), () => this.#requestRejected(), visitor);
     this.api = new Api(gateway, options, (next) => this.#checkUser(next));
     this.store = parts.Store && new parts.Store(this.env, `herald ${gateway.base}`, options.store);
     this.stream = new Stream(this);
 
     this.#prepare();
-    Promise.resolve().then(() => this.#load());
+    Promise.resolve().then(() => this.#load(visitor ? VISITOR : undefined));
   }
 
   /** Whether this tab's position is the one that new tabs begin with. */
@@ -148,6 +154,8 @@ export class Tab {
   }
 
   logout() {
+    if (this.visitor) return;
+
     const id = String(Math.random());
     const announce = (/** @type {string|undefined} */ user) => {
       if (user === undefined) return;
@@ -202,15 +210,16 @@ export class Tab {
    */
   accept(hello) {
     const {login} = this;
-    if (login.user !== undefined && login.user !== hello.userId) {
-      this.#meetOtherUser(hello.userId);
+    const {userId = VISITOR} = hello;
+    if (login.user !== undefined && login.user !== userId) {
+      this.#meetOtherUser(userId);
       return false;
     }
 
     if (this.checkLogout()) return false; // a page that has just woken up may have read the storage too early
 
     const shown = login.state === 'active';
-    login.user = hello.userId;
+    login.user = userId;
     login.transition('greeted');
     this.stream.begin(hello, shown);
     return this.phase !== 'closed';
@@ -253,7 +262,7 @@ export class Tab {
     if (this.status !== status || status.state !== 'open' || !hello) return;
 
     client.emit('open', hello);
-    if (this.status !== status) return;
+    if (this.status !== status || this.visitor) return;
 
     this.toaster.resume();
     stream.resend(hello);
@@ -341,7 +350,7 @@ export class Tab {
     this.phase = 'running';
     this.#listening.abort();
     this.#listening = new AbortController();
-    this.viewing.listen(this.#listening.signal);
+    if (!this.visitor) this.viewing.listen(this.#listening.signal); // it uses sessionStorage
     followPage(env, this.#listening.signal, {
       online: () => this.connection.wake(true),
       offline: () => this.connection.offline(),

@@ -146,7 +146,7 @@ export function polls({env, gateway, since, token, ticket, signal, heard, ended}
         const {userId, unread, unseen} = hello;
         // Each poll has the cookie of its moment. Frames between two polls are lost, but the next hello
         // has the read position and the counts.
-        if (userId !== user) heard(hello);
+        if (read === undefined || userId !== user) heard(hello);
         else if (hello.read !== read) heard({type: 'read', upTo: hello.read, unread, unseen, ...(hello.room >= 0 && {last: hello.last})});
         else if ((hello['changed'] ?? 0) !== changed) heard({type: 'counts', last: hello.last, unread, unseen});
         user = userId;

@@ -71,7 +71,8 @@
  *
  * @typedef {object} Hello
  * @property {'hello'} type
- * @property {string} userId The ID of the user.
+ * @property {string} userId The ID of the user. A visitor's `Hello` lacks it, and `connectionId` too.
+ * @property {true} [visitor] Present if the connection is a visitor's.
  * @property {string} connectionId The ID of this connection.
  * @property {string} [pausedUntil] When the user's pause ends, as an RFC 3339 time. It is absent without a pause.
  * @property {number} last The ID of the user's newest notification.
@@ -278,13 +279,19 @@
  *
  * @template [Value=any]
  * @typedef {object} LiveUpdate
- * @property {Value} [message] The message that your backend sent. It is absent if the resource has no update, because
- *   none was sent or the last one has expired.
+ * @property {Value} [message] The message that your backend sent, if the resource's list is one plain update. It is
+ *   absent if the list has appends, or if the list is empty because nothing was sent or it has expired.
+ * @property {Value[]} messages The page's whole list, oldest first. A plain update replaces it, and an append extends it.
+ *   With `since`, it begins after that update. It keeps the newest 10,000 messages. Each call gets a new array.
+ * @property {Value[]} added The messages that are new at the end of the list. If the list was replaced, this is the same
+ *   array as `messages`, so `added === messages` tells you to draw it again.
  * @property {number} seq Identifies the update, or is 0 if there is none. Compare it only for equality.
  * @property {boolean} missed `false` only if this update directly follows the last one that your handler received, or
  *   the one in `since`. That includes a resource's first update, if the page has watched without a break since the
  *   resource was empty. If your messages describe changes rather than the whole state, fetch the state again when it
- *   is `true`, or set `refetch`.
+ *   is `true`, or set `refetch`. For a list with appends, it is `true` if the list has lost its beginning, or if it replaces
+ *   a list that it doesn't directly follow. It is also `true` whenever the client drops messages beyond the newest 10,000,
+ *   but `refetch` ignores that if your handler has had them.
  */
 
 /**
@@ -293,7 +300,8 @@
  * @typedef {object} LiveOptions
  * @property {string} [workspace] The resource's workspace. Leave it out only if the resource has no workspace.
  * @property {number} [since] The `seq` that your backend got when it granted access, before it read the page's data. If
- *   that update is still the newest, your handler isn't called for it.
+ *   that update is still the newest, your handler isn't called for it. If appends have followed it, your handler gets only
+ *   those.
  * @property {(request: {signal: AbortSignal}) => unknown} [renew] Asks your backend to grant access again. The client
  *   calls it before the grant ends, and after a denial. It has failed if it takes 15 seconds, throws, or returns or throws
  *   something whose `status` is 408, 429, or 500 and above. An error with any other `status` is not a failure. The client
@@ -307,8 +315,8 @@
  *   each `renew` that hasn't helped. The client keeps trying while `renew` fails, and ten seconds after your backend has
  *   withdrawn the access. If a try succeeds, your handler is called again. The watch ends when a denial follows a `renew`
  *   that hasn't failed.
- *   The function receives an `Error` if the name is invalid, or if 50 other resources are being watched. In the second
- *   case, watching begins as soon as one of those is stopped.
+ *   The function receives an `Error` if the name is invalid, or if the browser's tabs already watch 200 resources or
+ *   32 KiB of names. In the second case, watching begins as soon as there is room.
  * @property {(viewers: Viewers) => void} [viewers] Called with the users who are watching, at most once a second. The
  *   user's grant must have `viewers: true`. If it loses that, the function gets an empty list.
  */
@@ -346,6 +354,10 @@
  *   client calls the function each time it connects, before the JWT expires, and when the user returns to the page. If
  *   the function returns another user's token, or throws an error whose `status` is 401, the inbox is cleared. The
  *   client never puts the token in a URL. Without this option, the page's cookies identify the user.
+ * @property {boolean} [visitor] Connects without a user, to watch public resources with `live()`. The client then stores
+ *   nothing, ignores `token`, `user`, `since` and `store`, and shares a connection only with other visitors' tabs. It sends
+ *   no credentials, apart from the cookies that a browser adds to every WebSocket, which the gateway ignores. Logins and
+ *   logouts don't affect it, and methods that need a user fail.
  * @property {string|number|null} [user] Tells `<herald-inbox>` and `useHerald` who is logged in. You can use any value
  *   that identifies the user, because it is never sent to the gateway. When the value changes, the element or the hook
  *   creates a new client. `null` logs the user out.

@@ -91,6 +91,7 @@ export class Gateway {
   only = ''; // the one path that a proxy passes on
   userId = '42'; // unless a token has the claim `user`
   live = undefined; // a LiveResources, if the test watches any
+  hasLists = true; // 0.14.0 has no appends or visitors, and lower limits
   rejectsPosts = false; // to /events and /poll, as a proxy may
   checksUser = true; // 0.14.0 ignores the user that a request names
   requests = []; // each with its path and its user
@@ -129,7 +130,14 @@ export class Gateway {
 
   after(since) { return this.log.slice(lowerBound(this.log, since + 1)).map((id) => ({type: 'notification', id, ts: id, message: id})); }
 
-  hello(token) { return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden', 'live']}; }
+  /** The token of a request. A visitor's is `visitor`, unless the node is too old to know them. */
+  tokenOf({searchParams}, token) { return this.hasLists && searchParams.has('visitor') ? 'visitor' : token; }
+
+  hello(token) {
+    if (token === 'visitor') return {type: 'hello', visitor: true, last: 0, read: 0, unread: 0, unseen: 0, ping: 25, features: ['live', 'live.append']};
+
+    return {type: 'hello', userId: this.userOf(token), connectionId: String(this.random()), last: this.last, read: this.read, unread: this.log.length - lowerBound(this.log, this.read + 1), unseen: 0, ping: 25, features: ['ack.after', 'ack.hidden', 'live', ...(this.hasLists ? ['live.append'] : [])]};
+  }
 
   /** Some device has read. */
   markRead(upTo) {
@@ -347,8 +355,8 @@ export class Tab {
   }
 
   fetch(url, {signal, headers, body: sent}) {
-    const token = headers?.Authorization?.replace('Bearer ', '');
     const {gateway, online} = this.browser;
+    const token = gateway.tokenOf(url, headers?.Authorization?.replace('Bearer ', ''));
     const path = url.pathname.slice(1);
     const since = url.searchParams.has('since') ? Number(url.searchParams.get('since')) : undefined;
     return new Promise((resolve, reject) => {
@@ -419,8 +427,8 @@ class Socket extends Link {
   #closed = false;
 
   constructor(tab, url, token) {
-    super(tab, token);
     const {gateway, online} = tab.browser;
+    super(tab, gateway.tokenOf(url, token));
     if (!online || gateway.strips || gateway.statusFor(token) || gateway.isOtherUser(url, token)) return void this.later(() => this.#close(1006));
     const since = url.searchParams.get('since');
     this.later(() => { if (!this.#closed) gateway.join(this, since === null ? undefined : Number(since)); });

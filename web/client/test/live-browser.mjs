@@ -27,6 +27,6 @@ export function live(name, run, network = {}) {
   });
 }
 
-export function onEachTransport(name, run) {
-  for (const [transport, network] of Object.entries(TRANSPORTS)) live(`${name} (${transport})`, run, network);
+export function onEachTransport(name, run, settings = {}) {
+  for (const [transport, network] of Object.entries(TRANSPORTS)) live(`${name} (${transport})`, run, {...network, ...settings});
 }

@@ -1,6 +1,7 @@
 // Plays random faults against pages that watch live resources, and judges the pages by the promises of docs/live.md.
 // LIVE_ROUNDS=1000 plays more rounds.
 import assert from 'node:assert/strict';
+import {open} from './in-browser.mjs';
 import {onEachTransport} from './live-browser.mjs';
 
 const ROUNDS = Number(process.env.LIVE_ROUNDS ?? 30);
@@ -264,5 +265,100 @@ onEachTransport('once the faults stop, a page has the newest state or has heard 
       return awake;
     });
     judge(`after round ${round}`);
+  }
+});
+
+/** A page that draws a list from `added` alone. Each message is `[list, n]`, in which n counts up from 0 in each list. */
+class ListPage {
+  drawn = [];
+
+  constructor(tab, about, faults, resources) {
+    Object.assign(this, {tab, about, faults});
+
+    this.stop = tab.client.live(about, (update) => this.#take(update), {
+      renew: () => ({status: resources.allow(about, {ttl: GRANT}) ? 200 : 503}),
+      denied: () => { this.drawn = []; },
+    });
+  }
+
+  #take({message, messages, added, missed}) {
+    const fault = (what) => this.faults.push(`${this.about}: ${what}: ${JSON.stringify({drawn: this.drawn, messages, added, missed})}`);
+    const replaces = added === messages;
+    const [oldList] = this.drawn.at(-1) ?? [];
+    const [list, first] = messages[0] ?? [];
+
+    if (messages.some(([other, n], i) => other !== list || n !== first + i)) fault('a hole, a repeat or a wrong order');
+    if (replaces && !missed && first > 0) fault('a lost beginning without missed');
+    if (replaces && !missed && oldList && list !== oldList + 1) fault('a skipped or repeated list without missed');
+    if (!replaces && (missed || !added.length)) fault('an append that is empty or has missed');
+    if (message && messages.length !== 1) fault('a message beside others');
+
+    this.drawn = replaces ? added : [...this.drawn, ...added];
+    if (String(this.drawn) !== String(messages)) fault('added does not lead to messages');
+  }
+}
+
+onEachTransport('once the faults stop, a page has the stored list, in order and without repeats', async ({browser, gateway, resources, pass, connect}) => {
+  const {random} = browser;
+  const names = ['a', 'b'];
+  const lists = {a: 0, b: 0}; // how many each resource has had
+  const faults = [];
+  const flip = () => random() < 0.5;
+  let tabs = [await connect()];
+  let pages = [];
+
+  const append = (about, lost) => {
+    const [list, n] = resources.messages(about).at(-1) ?? [++lists[about], -1];
+    resources.append(about, Array.from({length: 1 + random.below(3)}, (_, i) => [list, n + 1 + i]), {lost});
+  };
+  const close = (tab) => {
+    tab.close(flip());
+    tabs = tabs.filter((other) => other !== tab);
+    pages = pages.filter((page) => page.tab !== tab);
+  };
+  const begin = (about, tab) => pages.push(new ListPage(tab, about, faults, resources));
+
+  const steps = [
+    (about) => append(about),
+    (about) => append(about),
+    (about) => [true, false].forEach((lost) => append(about, lost)),
+    (about) => { for (let i = random.below(20); i >= 0; i--) append(about); },
+    (about) => random() < 0.3 && resources.update(about, [++lists[about], 0]),
+    (about) => random() < 0.2 && resources.expire(about),
+    (about) => random() < 0.2 && resources.rollBack(about, 1 + random.below(3)),
+    (about) => random() < 0.2 && resources.deny(about),
+    begin,
+    begin,
+    () => pages.splice(random.below(pages.length + 2), 1)[0]?.stop(),
+    (_, tab) => tab.show(random() < 0.7),
+    (_, tab) => (tab.frozen ? tab.thaw() : flip() && tab.freeze(flip())),
+    (_, tab) => (tabs.length > 3 ? close(tab) : tabs.push(open(browser, {visible: flip()}))),
+    () => random() < 0.3 && gateway.close(),
+  ];
+
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const page of pages.splice(0, pages.length - 4)) page.stop();
+    resources.capacity = random.one([8, 40, Infinity]);
+    resources.pieceLength = random.one([3, 10]);
+    browser.late = random.one([0, 500]);
+
+    for (let i = 0; i < 80; i++) {
+      random.one(steps)(random.one(names), random.one(tabs));
+      await pass(1 + random.below(random.one([30, 300, 300, 300, 12_000])));
+    }
+
+    for (const tab of tabs) {
+      tab.thaw();
+      tab.show(true);
+    }
+    await pass(90_000);
+    assert.deepEqual(faults, [], `round ${round}`);
+
+    // A page keeps the beginning of a list that the gateway has trimmed since.
+    for (const {about, drawn} of pages) {
+      const stored = resources.messages(about);
+      const trimmed = stored[0]?.[1] > 0;
+      assert.deepEqual(trimmed ? drawn.slice(-stored.length) : drawn, stored, `round ${round}`);
+    }
   }
 });

@@ -172,34 +172,18 @@ onEachTransport('a denial with retryIn is reported at once, and tried once more'
   assert.deepEqual([good.mock.callCount(), bad.mock.callCount()], [1, 1]);
 });
 
-onEachTransport('the 51st resource is reported, and waits for a free place', async ({resources, pass, connect}) => {
-  const logged = mock.method(console, 'error', () => {});
-  const tab = await connect();
-  const seen = Array.from({length: 51}, (_, i) => {
-    resources.allow(`t${i}`);
-    resources.update(`t${i}`, i);
-    return watch(tab, `t${i}`);
-  });
-  await pass(10_000);
-  assert.deepEqual([seen[49].calls, seen[50].calls], [['49!'], []]);
-  assert.match(seen[50].denials.join('|'), /^[^|]*at most 50 resources\.$/);
-
-  seen[0].stop();
-  await pass(1_000);
-  assert.deepEqual(seen[50].calls, ['50!']);
-  logged.mock.restore();
-});
-
 live('an invalid name is reported, and never sent', async ({resources, pass, connect}) => {
   const logged = mock.method(console, 'error', () => {});
   const tab = await connect();
-  const seen = ['', undefined, 'a\nb', '\u0085', '\ud800', 'é'.repeat(65)].map((about) => watch(tab, about));
-  resources.allow('é'.repeat(64));
-  watch(tab, 'é'.repeat(64));
+  const seen = ['', undefined, 'a\nb', '\u0085', '\ud800', 'é'.repeat(128)].map((about) => watch(tab, about));
+  seen.push(watch(tab, 't', {workspace: 'é'.repeat(65)}));
+  const longest = {about: `${'é'.repeat(127)}a`, workspace: 'é'.repeat(64)};
+  resources.allow(longest.about, longest);
+  watch(tab, longest.about, {workspace: longest.workspace});
 
   await pass(1_000);
-  for (const {denials} of seen) assert.match(denials.join(), /at most 128 bytes/);
-  assert.deepEqual(resources.frames, [{type: 'watch', about: 'é'.repeat(64)}]);
+  for (const {denials} of seen) assert.match(denials.join(), /at most 255 bytes, and workspace at most 128 bytes/);
+  assert.deepEqual(resources.frames, [{type: 'watch', ...longest}]);
   logged.mock.restore();
 });
 

@@ -42,7 +42,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
     get state(): import("./types.js").State;
     /**
      * The ID of the user whose notifications the client receives. It is `undefined` before the first `open` event, and
-     * between a `clear` event and the next `open`.
+     * between a `clear` event and the next `open`. A visitor never has one.
      */
     get userId(): string | undefined;
     /**
@@ -151,21 +151,22 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
     }): () => void;
     /**
      * Watches a live resource, and calls your handler with its current state and then with each update. Your backend must
-     * have granted the user access. Returns a function that stops watching. A logout, a different user and `close()` stop
-     * it too.
+     * have granted the user access, unless the resource is public. Returns a function that stops watching. A logout, a
+     * different user and `close()` stop it too.
      *
-     * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. A tab
-     * that has been hidden for ten seconds stops watching, and catches up when it is shown.
+     * Your handler always ends with the newest update, but may skip others. If it may have, `missed` is `true`. Appended
+     * messages arrive in order and once each, for as long as Herald has them. A tab that has been hidden for ten seconds
+     * stops watching, and catches up when it is shown.
      *
      * Once you have called this method, the client reports a notification as shown only if a `notification` listener shows
      * it. So a page that only watches resources doesn't cancel the user's emails.
      *
-     * All of a browser's tabs together can watch 50 resources. The client loads the file `live.js` when a tab first calls
+     * All of a browser's tabs together can watch 200 resources. The client loads the file `live.js` when a tab first calls
      * this method.
      *
      * @template [Value=any]
      * @param {string|number} about Your name for the resource, such as `ticket:17`.
-     * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, seq, missed}`.
+     * @param {(update: import('./types.js').LiveUpdate<Value>) => void} handler Receives `{message, messages, added, seq, missed}`.
      * @param {import('./types.js').LiveOptions} [options] The resource's `workspace`, the `since` that your page already
      *   has, the functions `renew`, `denied` and `viewers`, and the flags `refetch` and `background`.
      * @returns {() => void}
@@ -265,7 +266,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
      * of the user's tabs, and deletes the saved position. It also ends the browser's Web Push subscription. If the page
      * is left before that is done, the next page that loads the client finishes it.
      *
-     * It doesn't revoke the user's session or token.
+     * It doesn't revoke the user's session or token. For a visitor, it does nothing.
      */
     logout(): void;
     /** Disconnects this tab. The user's other tabs stay connected. */

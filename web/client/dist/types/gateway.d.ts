@@ -27,13 +27,16 @@ export declare class Gateway {
     #private;
     /** Without a slash at the end. */
     base: string;
+    /** Requests then have no credentials, and name no user. */
+    visitor: boolean | undefined;
     /**
      * @param {typeof globalThis} env
      * @param {string|URL} url the gateway or its /ws, relative to the page or absolute
      * @param {() => string|undefined} shownUser whom the page belongs to, if that is known
      * @param {() => void} otherUser is called when the gateway says that the credentials are not that user's
+     * @param {boolean} [visitor]
      */
-    constructor(env: typeof globalThis, url: string | URL, shownUser: () => string | undefined, otherUser: () => void);
+    constructor(env: typeof globalThis, url: string | URL, shownUser: () => string | undefined, otherUser: () => void, visitor?: boolean);
     /**
      * The URL ends with the user for whom the request is meant, and the gateway rejects it for anybody else. So get the URL
      * before waiting for anything, such as a token.

@@ -2,7 +2,18 @@ export type Wish = {
     id: number;
     about: string;
     workspace?: string;
+    /**
+     * the watcher goes on while its tab is hidden
+     */
     slow?: boolean;
+    /**
+     * what the watcher had when its tab last sent its wishes
+     */
+    seq?: number;
+    /**
+     * the watcher has had an answer and takes every frame, so its `seq` may have moved on
+     */
+    unbroken?: boolean;
 };
 export type Report = {
     about: string;
@@ -16,7 +27,7 @@ export type Report = {
      */
     answers?: number[];
     /**
-     * the frame only confirms the state that this connection already had
+     * the frame confirms or continues the state that this connection already had
      */
     repeated?: boolean;
     viewers?: import('./types.js').Viewers;
@@ -29,6 +40,10 @@ export type Watch = {
     about: string;
     workspace?: string;
     /**
+     * of its names as JSON
+     */
+    bytes: number;
+    /**
      * the IDs of the wishes that have got their answer
      */
     answered: number[];
@@ -37,9 +52,13 @@ export type Watch = {
      */
     asked?: number[];
     /**
-     * now() of the first attempt
+     * that question names `seq`, so the answer has only what follows
      */
-    askedAt: number;
+    resumes?: boolean;
+    /**
+     * now() of the first attempt; undefined until the gateway has been told of this watch
+     */
+    askedAt?: number;
     /**
      * to get that answer
      */
@@ -49,7 +68,7 @@ export type Watch = {
      */
     retryAt: number;
     /**
-     * of the last frame
+     * of the last frame, also in the middle of a reset; before the first frame, the one that was named
      */
     seq?: number;
     /**

@@ -1,5 +1,7 @@
 /** The close code of a revoked session. `logout()` closes with it too. */
 export declare const REVOKED = 4002;
+/** Stands in for a visitor's user, so that visitors' tabs form a group of their own. No user's ID has a control character. */
+export declare const VISITOR = "\n";
 export type LoginState = 'unknown' | 'active' | 'ended' | 'reconnecting';
 export type LoginEvent = 'greeted' | 'rejected' | 'reconnect' | 'loggedOut' | 'revoked' | 'otherUser';
 /**
@@ -22,7 +24,7 @@ export declare class Login {
     get shownUser(): string | undefined;
     /**
      * The only place where the state changes, and where the page gets `clear`. An event without an entry in
-     * NEXT keeps the state, but a logout clears the page in every state.
+     * NEXT keeps the state, but a logout clears the page in every state. A visitor's page is never cleared.
      *
      * @param {LoginEvent} event
      */

@@ -24,6 +24,7 @@ export type LiveCall = [about: string | number, handler: (update: any) => void, 
  * A tab joins its user's group as soon as it has a user, from the storage or from a hello. Until then it
  * has a connection of its own. It leaves the group when it is frozen, on `close()` and `reconnect()`, and
  * when the credentials are another user's. A logout does not end the membership, so the tab hears of the next login.
+ * A visitor's tab has the user VISITOR from the start.
  */
 export declare class Tab {
     #private;
@@ -37,6 +38,7 @@ export declare class Tab {
     /** Undefined until live.js has been loaded. Its code is not part of this bundle. */
     liveModule: import('./live.js').Live | undefined;
     liveCalls: Set<LiveCall>;
+    visitor: boolean | undefined;
     env: typeof globalThis;
     client: Owner;
     api: Api;

@@ -5,9 +5,10 @@ import { Store } from './preferences/store.js';
  * Creates a client and returns it. The client stays connected for as long as the component is mounted. The hook returns
  * `undefined` during server rendering, and until the component has mounted.
  *
- * The hook creates a new client when `url` or `options.user` changes, or when `options.token` is a string and changes.
- * The client always calls the newest `token` function, and the other options are only read when a client is created.
- * Setting `user` to `null` logs the user out, and the hook then returns `undefined`.
+ * The hook creates a new client when `url`, `options.user` or `options.visitor` changes, or when `options.token` is a
+ * string and changes. The client always calls the newest `token` function, and the other options are only read when a
+ * client is created. Setting `user` to `null` logs the user out, and the hook then returns `undefined`, or a visitor's
+ * client if `visitor` is set. A visitor's client is never replaced because of `user` or `token`.
  *
  * @template [Message=any]
  * @param {string} [url] The address of the gateway. The default is `/ws`.
@@ -163,6 +164,7 @@ export declare function useViewing(herald: Herald | undefined, about: string | n
 }): void;
 export type LiveState<Value = any> = {
     message?: Value;
+    messages: Value[];
     seq?: number;
     missed?: boolean;
     viewers?: import('herald-client').Viewers;
@@ -178,8 +180,10 @@ export type UseLiveOptions<Value = any> = import('herald-client').LiveOptions & 
  * The hook returns an object with these properties:
  *
  * - `message`, `seq`: The newest update. Both are `undefined` until an update arrives that your page doesn't already
- *   have through `since`, and after a denial or a logout.
- * - `missed`: Whether an update may have been skipped since the one that your component last rendered.
+ *   have through `since`, and after a denial or a logout. `message` is also `undefined` while the list has appends.
+ * - `messages`: The resource's whole list, oldest first, as in `LiveUpdate`. It is empty whenever `seq` is `undefined`.
+ * - `missed`: Whether an update may have been skipped since the one that your component last rendered. Appends that
+ *   React renders together don't count, because `messages` has them all.
  * - `viewers`: The users who are watching, as `{count, users}`. It is `undefined` unless the grant has `viewers: true`.
  * - `denied`: Whether the user has no access, or the resource can't be watched.
  * - `error`: Why the resource can't be watched, if the reason isn't the user's access.
