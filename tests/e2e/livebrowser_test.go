@@ -15,18 +15,19 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// livePage has a client on the transport in its query. watch() notes each message in calls, with a ! if it came with
-// missed.
+// livePage has a client on the transport in its query, which may also have "visitor". watch() notes each message in
+// calls, with a ! if it came with missed.
 const livePage = `<!doctype html><html lang="en"><link rel="icon" href="data:,"><title>Live resources</title>
 <script type="module">
   import {Herald} from "%[1]s/herald.js";
 
-  const transport = new URLSearchParams(location.search).get("transport") ?? "ws";
+  const query = new URLSearchParams(location.search);
+  const transport = query.get("transport") ?? "ws";
   const request = fetch;
   window.fetch = async (url, init) => transport === "poll" && /\/events\b/.test(url) ? new Response("", {status: 404}) : request(url, init);
 
   Object.assign(window, {calls: [], got: [], states: [], denials: 0, renewals: 0, viewers: ""});
-  window.herald = new Herald(%[1]q, {token: %[2]q, WebSocket: transport === "ws" ? undefined : null});
+  window.herald = new Herald(%[1]q, {token: %[2]q, visitor: query.has("visitor"), WebSocket: transport === "ws" ? undefined : null});
   herald.on("notification", ({message}) => got.push(message));
   herald.on("state", ({state}) => states.push(state));
 
@@ -51,7 +52,7 @@ func newLiveSite(t *testing.T) liveSite {
 	pages := httptest.NewServer(mux)
 	t.Cleanup(pages.Close)
 
-	g, _ := node(t, "HERALD_ALLOWED_ORIGINS="+pages.URL)
+	g, _ := node(t, "HERALD_ALLOWED_ORIGINS="+pages.URL, "HERALD_LIVE_PUBLIC=lot:*")
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprintf(w, livePage, g.URL, gatewaytest.UserToken("alice"))
 	})
@@ -167,24 +168,24 @@ func TestIntegrationBrowserRenewsItsGrant(t *testing.T) {
 	})
 }
 
-func TestIntegrationBrowserWatchesFiftyLongNames(t *testing.T) {
+func TestIntegrationBrowserWatchesLongNamesUpToTheirLimit(t *testing.T) {
 	t.Parallel()
 
 	onEachTransport(t, func(s liveSite, query string) {
 		p := s.connect(query)
-		padding := strings.Repeat(`"`, 126) // JSON doubles its size
+		padding := strings.Repeat(`"`, 126) // JSON doubles its size, so 64 resources have 32 KiB
 
-		for i := 10; i <= 60; i++ {
+		for i := 10; i <= 74; i++ {
 			name := fmt.Sprintf(`"about":%[1]q,"workspace":%[1]q`, fmt.Sprint(i, padding))
 			s.post("/live/access", `{`+name+`,"allow":["alice"]}`)
 			s.post("/live", fmt.Sprintf(`{%s,"message":%d}`, name, i))
 		}
 
-		p.run(fmt.Sprintf(`window.stops = []; for (let i = 10; i <= 60; i++) stops.push(watch(i + %[1]q, {workspace: i + %[1]q}))`, padding))
-		p.await("50 resources and an error", `calls.length === 50 && denials === 1`)
+		p.run(fmt.Sprintf(`window.stops = []; for (let i = 10; i <= 74; i++) stops.push(watch(i + %[1]q, {workspace: i + %[1]q}))`, padding))
+		p.await("64 resources and an error", `calls.length === 64 && denials === 1`)
 
 		p.run(`stops[0]()`)
-		p.await("the last resource", `calls[50] === "60!" && states.length === 0`)
+		p.await("the last resource", `calls[64] === "74!" && states.length === 0`)
 	})
 }
 
