@@ -7,6 +7,7 @@ import { RedisStore } from 'connect-redis';
 import express from 'express';
 import session from 'express-session';
 import { createClient } from 'redis';
+import { app as comments } from './comments.js';
 import { callHerald } from './herald.js';
 import { app as tickets } from './tickets.js';
 
@@ -66,7 +67,7 @@ async function sendSeries(userId) {
   }
 }
 
-app.use(tickets);
+app.use(tickets, comments);
 
 // Anyone can log in as Ana or Bo. Your app checks a password here.
 app.post('/login', async (req, res) => {

@@ -72,5 +72,8 @@ app.put('/tickets/17/members/bo', async (_req, res) => {
 
 app.delete('/tickets/17/members/bo', async (_req, res) => {
   await withdrawAccess('17', 'bo');
+  tellHerald(() => herald.changeLiveAccess({ about: 'comments:17', deny: ['bo'] }));
   res.sendStatus(204);
 });
+
+export { herald, tellHerald };

@@ -49,7 +49,7 @@ func TestLiveGuideShowsTheExamplesCode(t *testing.T) {
 
 func TestIntegrationTicketPageOnThreeNodes(t *testing.T) {
 	t.Parallel()
-	url, enter := startRealtimeExample(t)
+	url, enter, _ := startRealtimeExample(t)
 	b := startBrowser(t, nil, chromedp.Flag("host-resolver-rules", "MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.*"))
 
 	says := func(p *tab, id, text string) {

@@ -18,9 +18,9 @@ import (
 
 const realtimeDir = "../../examples/realtime"
 
-// startRealtimeExample runs `npm start`. It returns the page's URL, and a function that types a line and waits for a
-// text in the output.
-func startRealtimeExample(t *testing.T) (url string, enter func(line, prints string)) {
+// startRealtimeExample runs `npm start`. It returns the page's URL, a function that types a line and waits for a
+// text in the output, and the address of Herald's Redis.
+func startRealtimeExample(t *testing.T) (url string, enter func(line, prints string), redisAddr string) {
 	t.Helper()
 	tool(t, realtimeDir+"/node_modules/herald-client")
 	redistest.Require(t, "nginx")
@@ -77,12 +77,12 @@ func startRealtimeExample(t *testing.T) (url string, enter func(line, prints str
 			t.Fatal(err)
 		}
 		eventually(t, prints, func() bool { return strings.Contains(printed(), prints) })
-	}
+	}, "127.0.0.1:" + ports[6]
 }
 
 func TestIntegrationRealtimeExampleLosesNothingWithItsNode(t *testing.T) {
 	t.Parallel()
-	url, enter := startRealtimeExample(t)
+	url, enter, _ := startRealtimeExample(t)
 
 	logIn := func() *tab {
 		p := startBrowser(t, nil).openAt(url)
