@@ -46,10 +46,7 @@ export class Cards {
   constructor(app) {
     this.#app = app;
 
-    for (const card of this.#cards) {
-      card.querySelector('a')?.setAttribute('href', link(card.id));
-      this.#on(card.querySelector('button'), 'click', () => this.#reply(card));
-    }
+    for (const card of this.#cards) card.querySelector('a')?.setAttribute('href', link(card.id));
     addEventListener('hashchange', () => {
       this.#follow();
       if (this.#open) $('task').focus();

@@ -1,5 +1,6 @@
 // The demo page: a sample app with two workspaces and the bell, buttons that act as its backend, a second user, and
-// buttons that disturb their connections. Everything from the network reaches the page as textContent, never as markup.
+// buttons that disturb their connections. With ?live=, live pages take the app's place. Everything from the network
+// reaches the page as textContent, never as markup.
 import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Arrivals} from './arrivals.js';
@@ -17,6 +18,7 @@ const BREAK = 1_000; // ms
 
 const $ = (id) => document.getElementById(id);
 const demo = document.body.dataset.demo === 'on';
+const showsLivePages = new URLSearchParams(location.search).has('live');
 const FIRST_ABOUT = $('about').textContent;
 const FIRST_RESULT = $('result').textContent;
 
@@ -63,10 +65,10 @@ let line = {};
 const usual = /^{"type":"(ping|pong|ack|seen)"/;
 
 function log(who, way, frame) {
-  const {type, id, upTo, message, kind, unread, code, about, denied, users} = frame;
+  const {type, id, upTo, message, kind, unread, code, about, denied, users, append, visitor} = frame;
   const said = {
-    hello: `${unread} unread`, notification: kind ?? message?.text ?? JSON.stringify(message), read: `up to #${upTo}`, gap: 'something is missing', bye: code,
-    watch: about, unwatch: about, live: denied ? `${about} denied` : about, viewers: users?.join(', '),
+    hello: visitor ? 'without a user' : `${unread} unread`, notification: kind ?? message?.text ?? JSON.stringify(message), read: `up to #${upTo}`, gap: 'something is missing', bye: code,
+    watch: about, unwatch: about, live: denied ? `${about} denied` : `${append ? `+ ${JSON.stringify(append)} ` : ''}${about}`, viewers: users?.join(', '),
   }[type] ?? '';
   const key = `${who}${way}${type}`;
   if (line.key !== key || type !== 'notification') {
@@ -92,6 +94,27 @@ function deadSocket() {
   return socket;
 }
 
+/**
+ * Returns a stand-in for the WebSocket class, whose frames are in the log.
+ *
+ * @param {{id: string, path?: string}} user
+ */
+function loggedSocket(user) {
+  return function Wire(url, protocols) {
+    if (cutPaths.has(user.path)) return deadSocket();
+    const socket = new WebSocket(url, protocols);
+    const send = socket.send.bind(socket);
+    socket.send = (text) => {
+      if (!usual.test(text)) log(user.id, '↑', JSON.parse(text));
+      send(text);
+    };
+    socket.addEventListener('message', ({data}) => {
+      if (!usual.test(data)) log(user.id, '↓', JSON.parse(data));
+    });
+    return socket;
+  };
+}
+
 // --- One user ---
 
 let floodId = 0; // tells this tab's flood from another tab's
@@ -100,7 +123,6 @@ class User {
   id = '';
   path = ''; // of this user's cookie: the browser sends each user's session only there
   herald = null;
-  sockets = new Set();
   got = []; // numbers of the flood that have arrived
   flooded = () => {};
   cards = null; // of the app's board
@@ -110,7 +132,10 @@ class User {
   constructor(node) {
     this.node = node ?? $('stage').appendChild($('user').content.firstElementChild.cloneNode(true));
     this.look = {push: 'off', stack: '', ...node ? {search: '', ...inLanguage()} : {inline: ''}};
-    this.on('.login', 'submit', () => this.logIn(this.$('.login input').value.trim()));
+    this.on('.login', 'submit', async () => {
+      await this.logIn(this.$('.login input').value.trim());
+      if (showsLivePages) await openLivePage(); // it watches with the old client
+    });
     this.on('.send', 'submit', () => this.send());
     this.on('.logout', 'click', () => this.logOut());
   }
@@ -139,7 +164,7 @@ class User {
     this.path = answer.path;
     this.connect(answer.userId, `${answer.path}ws`);
     this.remember({loggedOut: false});
-    if (this === users[0] && !$('requests').hasChildNodes()) showFirstRequest();
+    if (this === users[0] && !showsLivePages && !$('requests').hasChildNodes()) showFirstRequest();
   }
 
   /**
@@ -160,7 +185,7 @@ class User {
     if (this === users[0] && $('frames').hasChildNodes()) openTabs();
 
     line = {};
-    present('', FIRST_ABOUT);
+    present('', showsLivePages ? '' : FIRST_ABOUT);
     tell(FIRST_RESULT);
     for (const id of ['mail', 'page']) $(id).close();
     for (const id of ['wire', 'mail-body']) $(id).replaceChildren();
@@ -168,9 +193,8 @@ class User {
 
   connect(id, url, options = {}) {
     this.id = id;
-    closeBoard(); // it watches with the old client
     this.herald?.close();
-    const herald = this.herald = new Herald(url, {...options, WebSocket: this.socketClass()});
+    const herald = this.herald = new Herald(url, {...options, WebSocket: loggedSocket(this)});
     const inbox = el('herald-inbox', this.look);
     inbox.herald = herald;
     this.$('.inbox').replaceChildren(inbox);
@@ -183,26 +207,6 @@ class User {
     this.cards?.connect(herald);
     this.switcher?.connect(herald);
     this.name(id);
-  }
-
-  // What `new` of it returns is a WebSocket whose frames are in the log.
-  socketClass() {
-    const user = this;
-    return function Wire(url, protocols) {
-      if (cutPaths.has(user.path)) return deadSocket();
-      const socket = new WebSocket(url, protocols);
-      const send = socket.send.bind(socket);
-      socket.send = (text) => {
-        if (!usual.test(text)) log(user.id, '↑', JSON.parse(text));
-        send(text);
-      };
-      socket.addEventListener('message', ({data}) => {
-        if (!usual.test(data)) log(user.id, '↓', JSON.parse(data));
-      });
-      socket.addEventListener('close', () => user.sockets.delete(socket));
-      user.sockets.add(socket);
-      return socket;
-    };
   }
 
   name(id) {
@@ -338,12 +342,11 @@ function fail(err) {
 
 function play(name) {
   $('mail').close();
-  closeBoard();
   const list = present(name, scenes[name].about);
   const {id: userId, switcher: {current: here, other}} = users[0];
   const show = (title, ...shown) => list(showCode(title, curl(...shown)));
   const arrivals = (steps) => new Arrivals(steps, list, (id) => call('GET', `${users[0].path}steps/${id}`, undefined, {}, realFetch));
-  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage, openBoard: () => openBoard(list), arrivals}).catch(fail);
+  return scenes[name].play({userId, here, other, request: (...args) => request(list, ...args), show, preview, openPage, arrivals}).catch(fail);
 }
 
 function openPage() {
@@ -356,35 +359,6 @@ function openPage() {
   $('page-body').replaceChildren(inbox);
   $('page').showModal();
   inbox.shadowRoot.querySelector('[part~="panel"]').focus();
-}
-
-let board;
-
-// The board's code, and with it the client's code for live resources, is loaded only here.
-async function openBoard(list) {
-  const shown = current;
-  const {Board} = await import('./board.js').catch(() => { throw new Error('The gateway can’t be reached.'); });
-  if (current !== shown) return; // another scene has begun
-
-  const post = (path, body, explanation) => (explanation
-    ? request(present('board', explanation), 'POST', path, body, `POST /${path}`)
-    : callBackend('POST', path, body));
-  const opened = board = new Board(users, post, fail);
-  $('live').show();
-  $('live-close').focus();
-  $('live').scrollIntoView({block: 'nearest'}); // on a phone, it is above the app
-
-  try {
-    await request(list, 'POST', 'live/access', opened.grant(...users.map(({id}) => id)), 'POST /live/access');
-  } finally {
-    opened.watch(); // without the grant, each page asks for its own
-  }
-}
-
-function closeBoard() {
-  board?.close();
-  board = undefined;
-  $('live').close();
 }
 
 function closeOnEscape({key}) { if (key === 'Escape') $('mail').close(); }
@@ -432,7 +406,7 @@ function showFirstRequest() {
 
 function offerScenes() {
   for (const name of Object.keys(scenes)) {
-    if (!['digest', 'monday', 'board'].includes(name)) keepPanelOpen($(name)); // those replace the app
+    if (!['digest', 'monday'].includes(name)) keepPanelOpen($(name)); // those replace the app
     $(name).addEventListener('click', () => busy($(name), () => play(name)));
   }
   let pointed = false; // opening the panel takes the focus, which a keyboard needs for the next option
@@ -444,8 +418,6 @@ function offerScenes() {
   $('app').addEventListener('notificationaction', showAction);
   $('page-close').addEventListener('click', () => $('page').close());
   $('page').addEventListener('close', () => $('page-body').replaceChildren());
-  $('live-close').addEventListener('click', closeBoard);
-  $('live').addEventListener('keydown', ({key}) => key === 'Escape' && closeBoard());
   $('mail-close').addEventListener('click', () => $('mail').close());
   $('mail').addEventListener('keydown', closeOnEscape);
 }
@@ -474,24 +446,103 @@ function offerWorkspaces(user) {
   user.switcher = new Switcher(() => {
     follow();
     bell()?.setAttribute('workspace', user.look.workspace);
-    user.cards.close(); // the other workspace's card would become read
+    user.cards?.close(); // the other workspace's card would become read
     if ($('mail').open) preview().catch(fail);
   });
   follow();
   keepPanelOpen(user.$('.switcher'));
 }
 
+// --- Live pages ---
+
+// What the backend does for each of them. Each has a button and a file of its name.
+const livePages = {
+  board: 'The backend allows two users to watch the board. Each page then gets its updates and its viewers.',
+  answer: 'The backend appends each word, and ends with the whole text. Only the first append is listed. This page plays the backend, so it continues after a reload.',
+  price: 'Your gateway would list such names in HERALD_LIVE_PUBLIC. Place a bid to see the request.',
+};
+
+/** @type {import('./pane.js').LivePage|undefined} */
+let livePage;
+
+// Opens the page that the address names. Its code, and with it the client's code for live resources, is loaded only here.
+async function openLivePage() {
+  const name = Object.keys(livePages).find((id) => id === new URLSearchParams(location.search).get('live')) ?? 'board';
+  for (const id of Object.keys(livePages)) $(id).ariaCurrent = String(id === name);
+
+  showLivePage(undefined);
+  let list = present('', livePages[name]);
+  const shown = current;
+
+  const {default: Page} = await import(`./${name}.js`).catch(() => { throw new Error('The gateway can’t be reached. Reload the page when it is back.'); });
+  if (current !== shown) return; // another page has been chosen
+
+  const page = new Page({
+    users,
+    // Without HERALD_LIVE_PUBLIC, only the demo's paths accept visitors. The name in the path means nothing to a visitor.
+    connectVisitor: () => new Herald('/demo/as/-/ws', {visitor: true, WebSocket: loggedSocket({id: 'visitor'})}),
+    post: (path, body) => callBackend('POST', path, body),
+    postAndShow(path, body, explanation) {
+      if (explanation && page === livePage) list = present('', explanation);
+      return request(list, 'POST', path, body, `POST /${path}`);
+    },
+    fail,
+  });
+
+  showLivePage(page);
+  await page.start();
+}
+
+/** @param {import('./pane.js').LivePage|undefined} page */
+function showLivePage(page) {
+  for (const pane of livePage?.panes ?? []) pane.close();
+  livePage?.close?.();
+  livePage = page;
+
+  $('live-hint').textContent = page?.hint;
+  $('live-body').replaceChildren(...page?.panes.map(({node}) => node) ?? []);
+  Object.assign($('live-action'), {textContent: page?.action, hidden: !page});
+}
+
+function offerLivePages() {
+  $('live').hidden = false;
+  $('scenes').hidden = true;
+  $('backend-title').textContent = 'What the backend sends';
+
+  for (const name of Object.keys(livePages)) {
+    $(name).addEventListener('click', () => busy($(name), () => {
+      keepInAddress('live', name);
+      keepInAddress('answer', '');
+      return openLivePage().catch(fail);
+    }));
+  }
+
+  $('live-action').addEventListener('click', () => busy($('live-action'), async () => {
+    await livePage.act().catch(fail);
+    $('live-action').textContent = livePage?.action;
+  }));
+}
+
+// The links between the demo's two parts keep its current users.
+function offerViews() {
+  $(showsLivePages ? 'to-live' : 'to-notifications').ariaCurrent = 'page';
+
+  for (const link of [$('to-notifications'), $('to-live')]) {
+    link.addEventListener('click', () => {
+      const query = new URLSearchParams(location.search);
+      query.delete('live');
+      query.delete('answer');
+      if (link === $('to-live')) query.set('live', 'board');
+
+      link.href = `${location.pathname}?${query}`;
+    });
+  }
+}
+
 // --- Disturbances ---
 
-// Any tab of this browser may hold a user's connection, so a disturbance applies to all of them.
-const otherTabs = new BroadcastChannel('demo-disturbances');
-const disturbances = {setNetwork, closeSockets};
-
-/** @param {keyof typeof disturbances} name @param {unknown[]} args */
-function disturb(name, ...args) {
-  disturbances[name](...args);
-  otherTabs.postMessage({name, args});
-}
+// Any tab of this browser may hold a user's connection, so the network is cut in all of them.
+const otherTabs = new BroadcastChannel('demo-network');
 
 /** @param {string} path of a user @param {boolean} off */
 function setNetwork(path, off) {
@@ -506,26 +557,14 @@ function setNetwork(path, off) {
   $('cut').textContent = off ? 'Mend the network' : 'Cut the network';
 }
 
-function closeSockets() {
-  for (const {sockets} of users) for (const socket of sockets) socket.close();
-  setTimeout(() => dispatchEvent(new Event('online')), BREAK); // shortens the clients' own wait
-}
-
 function cut() {
   const [user] = users;
   const off = !cutPaths.has(user.path);
-  disturb('setNetwork', user.path, off);
+  setNetwork(user.path, off);
+  otherTabs.postMessage({path: user.path, off});
   tell(off
-    ? `${user.id} is offline. Send some notifications, then mend the network.`
-    : `${user.id} is back. What was missed arrives now, each notification once.`);
-}
-
-function restart() {
-  const away = users.find(({herald}) => herald?.state !== 'open');
-  if (away) return tell(`${away.id} is not connected. Try again when both users are live.`);
-
-  disturb('closeSockets');
-  tell('Both connections are closed, as when a gateway restarts. The clients return and resume.');
+    ? `${user.id} is offline. Send something, then mend the network.`
+    : `${user.id} is back. What was missed arrives now, and nothing arrives twice.`);
 }
 
 // Pages of their own, which share the connection as tabs do.
@@ -541,7 +580,7 @@ function openTabs() {
     const frame = el('iframe', {title: `Tab ${i + 2} of ${user.id}`});
     $('frames').append(frame);
     const page = frame.contentDocument;
-    frame.contentWindow.tab = {url: `${user.path}ws`, WebSocket: user.socketClass(), fetch: globalThis.fetch};
+    frame.contentWindow.tab = {url: `${user.path}ws`, WebSocket: loggedSocket(user), fetch: globalThis.fetch};
     page.documentElement.lang = 'en';
     page.title = frame.title;
     page.head.append(
@@ -596,12 +635,14 @@ async function start() {
   const logins = firstLogins();
   users.push(new User($('app')), new User());
   users.forEach((user, i) => user.name(logins[i].id));
-  otherTabs.addEventListener('message', ({data}) => disturbances[data.name](...data.args));
-  for (const link of document.querySelectorAll('.top a:not(#dashboard)')) link.addEventListener('click', () => keepUsers(link));
+  otherTabs.addEventListener('message', ({data}) => setNetwork(data.path, data.off));
+  for (const link of document.querySelectorAll('.top a:not(#dashboard, .views a)')) link.addEventListener('click', () => keepUsers(link));
+  offerViews();
   offerScenes();
   offerWorkspaces(users[0]);
-  offerCards(users[0]);
-  for (const [id, work] of Object.entries({cut, restart, tabs: openTabs, flood})) {
+  if (showsLivePages) offerLivePages();
+  else offerCards(users[0]);
+  for (const [id, work] of Object.entries({cut, tabs: openTabs, flood})) {
     $(id).addEventListener('click', () => (users[0].loggedIn ? busy($(id), work) : tell('Log in first.')));
   }
   for (const [i, user] of users.entries()) {
@@ -616,7 +657,8 @@ async function start() {
     });
   }
 
-  users[0].cards.load(); // an open card needs both users' inboxes
+  if (showsLivePages) await openLivePage().catch(fail);
+  else users[0].cards.load(); // an open card needs both users' inboxes
 }
 
 // Without the demo's log-in: one user, whose JWT is pasted.

@@ -8,7 +8,6 @@
  * @property {(method: string, path: string, body?: object) => Promise<any>} request calls the HTTP API
  * @property {(title: string, method: string, path: string, body?: object) => void} show lists a request without sending it
  * @property {() => Promise<void>} preview shows the digest e-mail
- * @property {() => Promise<void>} openBoard shows the live board
  * @property {() => void} openPage shows the inbox as a full page
  * @property {(steps: import('./arrivals.js').Step[]) => import('./arrivals.js').Arrivals} arrivals lists what a fallback will send
  *
@@ -214,11 +213,6 @@ export const scenes = {
       const {id} = await request('POST', 'notify', {userId, workspace: here.id, kind: 'task', fallback, message});
       await list.follow(id, message.title);
     },
-  },
-
-  board: {
-    about: 'The backend allows two users to watch the board. Each page then gets its updates and its viewers.',
-    play: ({openBoard}) => openBoard(),
   },
 
   monday: {

@@ -19,7 +19,7 @@ import (
 	"strings"
 )
 
-//go:embed brand.css index.html demo.css demo.js arrivals.js board.js cards.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
+//go:embed brand.css index.html demo.css demo.js answer.js arrivals.js board.js cards.js pane.js price.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
 //go:embed client/dist/*.js client/dist/*.js.map
 //go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
 //go:embed email.html email.css comment.html
@@ -29,7 +29,7 @@ var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load(append(clientFiles(), "brand.css", "demo.css", "email.css", "demo.js", "arrivals.js", "board.js", "cards.js", "doubleclick.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
+var assets = load(append(clientFiles(), "brand.css", "demo.css", "email.css", "demo.js", "answer.js", "arrivals.js", "board.js", "cards.js", "pane.js", "price.js", "doubleclick.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
 
 // clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
 func clientFiles() []string {

@@ -90,7 +90,7 @@ func TestPageSaysWhetherThereIsADemo(t *testing.T) {
 
 // The hooks that tests in a browser hold on to.
 func TestPageKeepsItsHooks(t *testing.T) {
-	for _, id := range strings.Fields(`connect-token connect-submit connect-error cut restart tabs flood result wire
+	for _, id := range strings.Fields(`connect-token connect-submit connect-error cut tabs flood result wire
 		mention comments invitation export announcement digest about requests mail mail-close`) {
 		if n := bytes.Count(Page(true), []byte(`id="`+id+`"`)); n != 1 {
 			t.Errorf("#%s occurs %d times", id, n)

@@ -32,9 +32,14 @@ func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
 		g.log.Info("anybody may watch these live resources; a * covers every name that begins that way", "public", strings.Join(s.livePublic, ","))
 	}
 
+	public := s.livePublic
+	if g.cfg.demo {
+		public = public.WithDemo()
+	}
+
 	g.live = live.New(g.shared, live.Options{
 		Keys: g.keys, Timeout: g.budget, Bus: g.broker.Bus(), Replicas: g.broker.Replicas(), Limiter: g.limits.live,
-		Public:         s.livePublic,
+		Public:         public,
 		MemoryLimit:    func(ctx context.Context) int64 { return g.bodies.FileLimit(ctx) }, // a tenth, as for attachments
 		AllHaveAbility: func(ctx context.Context) bool { return g.members.AllHave(ctx, live.Ability) },
 	})
@@ -42,7 +47,7 @@ func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
 	g.watches = watch.New(g.hub, g.live, watch.Options{
 		Admit:  func(userID string) bool { return g.server.AllowRequest(userID) },
 		Lossy:  redisx.Clustered(g.shared),
-		Public: s.livePublic,
+		Public: public,
 	})
 	g.add(module.Module{Run: g.watches.Run, DataLost: func() {
 		g.watches.Missed(nil)

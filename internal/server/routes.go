@@ -96,7 +96,7 @@ func (s *Server) demo(others []route) []route {
 		if r.Pattern == "GET /preferences" {
 			r.handlers = append([]fiber.Handler{demoCatalogue}, r.handlers...)
 		}
-		if r.Pattern == "POST /live" || r.Pattern == "POST /live/access" { // for the live board
+		if r.Pattern == "POST /live" || r.Pattern == "POST /live/access" { // for the live pages
 			r.Pattern = "POST " + demoPrefix + r.path()
 			r.Guard = module.Anyone
 			r.handlers = append([]fiber.Handler{s.user}, r.handlers...)

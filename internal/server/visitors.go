@@ -52,7 +52,11 @@ func (s *Server) rateFor(c *fiber.Ctx) *limiter.Rate {
 
 // admitVisitor is the part of admit that takes the place of credentials.
 func (s *Server) admitVisitor(c *fiber.Ctx, over transportKind) (a stream.Admission, err error) {
-	if len(s.Public) == 0 {
+	public := s.Public
+	if strings.HasPrefix(c.Route().Path, demoPrefix) { // the demo alone does not open the ordinary routes to visitors
+		public = public.WithDemo()
+	}
+	if len(public) == 0 {
 		return a, errNoVisitors
 	}
 
@@ -70,7 +74,7 @@ func (s *Server) admitVisitor(c *fiber.Ctx, over transportKind) (a stream.Admiss
 	a.Visitor, a.UserID = true, address
 
 	for _, w := range a.Watches {
-		if c.Method() != fiber.MethodPost && !s.Public.Has(w.Thing) {
+		if c.Method() != fiber.MethodPost && !public.Has(w.Thing) {
 			detail := w.About + " is not public: a visitor can watch only what HERALD_LIVE_PUBLIC lists, without a workspace"
 			return a, &problem{status: fiber.StatusForbidden, code: "forbidden", detail: detail}
 		}

@@ -268,14 +268,6 @@ func TestIntegrationDisturbancesOfTheDemo(t *testing.T) {
 	p.awaitItem("alice", "two")
 	p.await("the other tabs", `[...document.querySelectorAll("#frames iframe")].every((f) => f.contentDocument.body.innerText.includes("2 unread"))`)
 
-	// One user may be back before the other's connection has closed.
-	p.run(`window.wereClosed = new Set();
-		new MutationObserver(() => document.querySelectorAll('.user .pill:not([data-state="open"])').forEach((e) => wereClosed.add(e.closest(".user").ariaLabel)))
-		.observe(document.body, {subtree: true, attributeFilter: ["data-state"]})`)
-	p.do(click("restart"))
-	p.await("closed connections", `wereClosed.has("alice") && wereClosed.has("bob")`)
-	p.awaitState("alice", "open")
-	p.awaitState("bob", "open")
 	p.do(click("flood"))
 	p.await("1,000 notifications", `/each once and in order/.test(document.getElementById("result").textContent)`)
 	p.await("the wire's log", `/notification × \d+/.test(document.getElementById("wire").textContent)`)

@@ -7,9 +7,9 @@ import (
 	"herald/internal/testing/gatewaytest"
 )
 
-// pane is a JavaScript expression for a user's page of the live board.
+// pane is a JavaScript expression for the live page of a user or visitor.
 func pane(id string) string {
-	return fmt.Sprintf(`[...document.querySelectorAll("#live[open] .pane")].find((e) => e.ariaLabel === %q)`, id+"’s page")
+	return fmt.Sprintf(`[...document.querySelectorAll("#live .pane")].find((e) => e.ariaLabel === %q)`, id+"’s page")
 }
 
 func (p *tab) moveCard(id, title string) {
@@ -40,7 +40,7 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	const liveCode = `performance.getEntriesByType("resource").filter(({name}) => /\/(board|live)\.js$/.test(new URL(name).pathname)).length`
 	p.await("no live code", liveCode+` === 0`)
 
-	p.play("board", 1)
+	p.do(click("to-live"))
 	p.await("the board's code and the client's", liveCode+` >= 2`)
 	for _, who := range []string{id, "bob"} {
 		p.awaitCards(who, "Pricing page,Help articles|Launch post|New logo")
@@ -63,7 +63,7 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	p.run(`document.getElementById("cut").click()`)
 	p.awaitCards(id, "New logo|Pricing page,Help articles|Launch post")
 
-	p.do(click("live-access"))
+	p.do(click("live-action"))
 	p.awaitCards("bob", "")
 	p.awaitBoardViewers(id, id)
 	p.moveCard(id, "New logo")
@@ -71,11 +71,11 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	p.awaitCards("bob", "")
 	p.checkLayout("demo-board-denied", "dark", 1200)
 
-	p.do(click("live-access"))
+	p.do(click("live-action"))
 	p.awaitCards("bob", "|Pricing page,Help articles,New logo|Launch post")
 
 	// A terminal can send any JSON, and the board opens a second time with it.
-	p.do(click("live-close"))
+	p.do(click("price"))
 	responds(t, g.Backend("POST", "/live", `{"about":"demo:board","message":{"todo":["<img src=x>",7],"doing":"none"}}`), 200, "")
 	p.emulate("light", 320)
 	p.play("board", 1)
@@ -88,4 +88,12 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	p.run(user("bob") + `.querySelector(".logout").click()`)
 	p.await("the logout", pane("bob")+`.innerText.includes("bob is logged out")`)
 	p.awaitCards("bob", "")
+
+	p.logInToDemo("bob", "carol")
+	p.awaitCards("carol", "<img src=x>||")
+
+	g.Kill()
+	p.do(click("live-action"))
+	p.await("why it failed", textOf("about")+`.includes("can’t be reached")`)
+	p.await("the same button", textOf("live-action")+` === "Deny carol"`)
 }

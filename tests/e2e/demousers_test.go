@@ -111,20 +111,10 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	p.do(chromedp.EmulateViewport(1280, 800))
 	p.picture("demo-comments.png")
 
-	p.play("board", 1)
 	g.Kill()
-
-	p.do(click("live-access"))
-	p.await("why it failed", textOf("about")+`.includes("can’t be reached")`)
-	p.await("the same button", textOf("live-access")+` === "Deny bob"`)
-	p.do(click("live-close"))
-
 	p.awaitState("alice", "waiting")
-	for _, id := range []string{"restart", "tabs"} {
-		p.run(`document.getElementById("result").textContent = ""`)
-		p.do(click(id))
-		p.await("why "+id+" does nothing", textOf("result")+`.includes("is not connected")`)
-	}
+	p.do(click("tabs"))
+	p.await("why no tabs open", textOf("result")+`.includes("is not connected")`)
 
 	p.commentOnCard("Lost")
 	p.await("the error", textOf("task-error")+`.includes("can’t be reached")`)

@@ -138,7 +138,7 @@ func TestCardsOfTheDemo(t *testing.T) {
 	p.awaitState("alice", "open")
 	p.awaitState("bob", "open")
 
-	p.do(click("faq button"))
+	g.PublishBody(`{"userId":"alice","workspace":"demo-acme","about":"task:faq","message":{"text":"bob: Could you have a look?"}}`)
 	p.awaitUnread("alice", 1)
 	p.do(click("faq a"))
 	p.awaitUnread("alice", 0)
