@@ -181,10 +181,14 @@ func TestSlowReaderEndsWithTheNewestUpdateOfEachResource(t *testing.T) {
 			t.Error("no update was skipped")
 		}
 
+		for i := range 150 {
+			ana.watch(fmt.Sprint("lot:", i))
+		}
+
 		for range 11 { // more than the invalid frames that close a connection
 			ana.send(`{"type":"watch","about":"one more"}`)
-			if got := ana.next("error"); !strings.Contains(got.Error, "50") || got.About != "one more" {
-				t.Fatalf("the 51st watch: %+v", got)
+			if got := ana.next("error"); !strings.Contains(got.Error, "200") || got.About != "one more" {
+				t.Fatalf("the 201st watch: %+v", got)
 			}
 		}
 	}
@@ -280,7 +284,17 @@ func checkLimits(t *testing.T, g *apptest.Gateway) {
 		{"/live/access", `{"about":"a","allow":["cy"],"deny":["bo"]}`, 429, "HERALD_LIVE_LIMIT"},
 		{"/live/access", `{"about":"a","deny":["ana"]}`, 200, `"refused":[]`},
 		{"/notify", `{"userId":"ana","message":1}`, 200, "ok"},
-		{"/live", `{"about":"a","message":"` + strings.Repeat("x", 16<<10-1) + `"}`, 413, "16384"},
+		{"/live", `{"about":"a","message":"` + strings.Repeat("x", 64<<10-1) + `"}`, 413, "65536"},
+		{"/live", `{"about":"a","append":["` + strings.Repeat("x", 64<<10-3) + `"]}`, 413, "65536"},
+		{"/live", `{"about":"a","append":["` + strings.Repeat("x", 64<<10-4) + `"]}`, 429, "HERALD_LIVE_LIMIT"},
+		{"/live", `{"about":"` + strings.Repeat("x", 255) + `","message":1}`, 429, "HERALD_LIVE_LIMIT"},
+		{"/live", `{"about":"` + strings.Repeat("x", 256) + `","message":1}`, 400, "255"},
+		{"/live", `{"about":"a","append":[]}`, 400, "one or more"},
+		{"/live", `{"about":"a","append":"text"}`, 400, "array"},
+		{"/live", `{"about":"a","append":[1],"message":null}`, 400, "either"},
+		{"/live", `{"about":"a","append":[1],"version":1}`, 400, "version"},
+		{"/live", `{"about":"a","message":1,"id":"x"}`, 400, "needs append"},
+		{"/live", `{"about":"a","append":[1],"id":"` + strings.Repeat("x", 129) + `"}`, 400, "128"},
 		{"/live", `{"about":"a"}`, 400, "message"},
 		{"/live", `{"about":"a","message":1,"version":9007199254740993}`, 400, "version"},
 		{"/live", `{"about":"a","message":1,"ttl":"31d"}`, 400, "ttl"},
