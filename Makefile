@@ -113,7 +113,7 @@ vulncheck: ## look for known vulnerabilities; not among the tests, since a new a
 bench: deps ## micro-benchmarks against the last release; BENCH=, PACKAGES= and COUNT= select
 	scripts/bench.sh
 
-bench-compare: ## the gateway beside a Node baseline, socket.io and nchan, in 20 minutes
+bench-compare: ## the gateway beside a Node baseline, socket.io and nchan, in 22 minutes
 	scripts/deps.sh compare && REQUIRE_TOOLS=1 go test -count=1 -tags compare -run '^Test(Peers|Comparison)' ./loadtest ./loadtest/target
 	mkdir -p artefacts && go run ./loadtest compare --json artefacts/compare.json --html artefacts/compare.html
 

@@ -20,7 +20,7 @@ type compareCmd struct {
 	Quick   bool     `help:"One short round with fewer sockets, at most four minutes: a smoke test."`
 	Rounds  int      `placeholder:"N" help:"Rounds through all servers (default 3; fewer if time runs out)."`
 	Only    []string `placeholder:"KIND" enum:"${kinds}" help:"Measure only these servers, and always herald."`
-	Live    bool     `help:"Measure only live resources, beside socket.io's rooms and nchan's channels, in about four minutes."`
+	Live    bool     `help:"Measure only live resources, beside socket.io's rooms and nchan's channels, in about six minutes."`
 	Program string   `type:"existingfile" placeholder:"FILE" help:"Measure this gateway program (default: that of this checkout)."`
 	Strict  bool     `hidden:"" help:"Exit with 3 if a goal is not reached."`
 	outputFlags
@@ -43,7 +43,7 @@ type idlePlan struct {
 
 func (c compareCmd) plan() plan {
 	p := plan{
-		limit: 18 * time.Minute, rounds: 3, idle: idlePlan{15000, time.Minute}, onlyLive: c.Live, program: c.Program,
+		limit: 20 * time.Minute, rounds: 3, idle: idlePlan{15000, time.Minute}, onlyLive: c.Live, program: c.Program,
 		suite: scenario.SuiteOptions{
 			Options: scenario.Options{
 				Users: 5000, Connections: 5000, Publishers: 32, Message: 200, WarmUp: time.Second, Concurrency: 32, Window: 4096,
@@ -108,9 +108,9 @@ func (c compareCmd) kinds() []target.Kind {
 
 // liveLoads names each server's live loads. Their names are also those of their parts.
 var liveLoads = map[target.Kind][]string{
-	target.Herald:   {"live-one", "notify-one", "live-many", "live-own", "notify-own"},
-	target.SocketIO: {"live-one", "live-many"},
-	target.Nchan:    {"live-one", "live-many"},
+	target.Herald:   {"live-one", "notify-one", "live-many", "live-own", "notify-own", "stream-one", "stream-many"},
+	target.SocketIO: {"live-one", "live-many", "stream-one", "stream-many"},
+	target.Nchan:    {"live-one", "live-many", "stream-one", "stream-many"},
 }
 
 // comparison is a comparison in progress.

@@ -84,6 +84,11 @@ var liveRowSpecs = []rowSpec{
 	{name: "… frames skipped, and not counted", part: "live-many", metric: scenario.Skipped, unit: measure.Share},
 	rateRow("POST /live, one viewer each; ratio to POST /notify", "live-own", target.Herald, "notify-own", 1, 1),
 	{name: "… memory per watch", part: "live-own", metric: scenario.BytesPerWatch, unit: measure.Bytes, least: value(300), aim: value(300)},
+
+	rateRow("appends for {sockets} visitors; ratio to socket.io's streams", "stream-one", target.SocketIO, "", 2, 2),
+	rateRow("… ratio to nchan", "stream-one", target.Nchan, "", 1, 2),
+	rateRow("appends for ten visitors each; ratio to socket.io's streams", "stream-many", target.SocketIO, "", 2, 2),
+	rateRow("… ratio to nchan", "stream-many", target.Nchan, "", 1, 2),
 	{name: "POST /notify, one socket each", part: "notify-own", metric: scenario.Rate, unit: measure.PerSecond, more: true},
 }
 

@@ -123,6 +123,15 @@ func costOnCluster(run func(context.Context, *scenario.Env, scenario.Options) (*
 	return spec{run: run, setup: setup, defaults: scenario.Options{Users: 1000, Members: 3000, Publishers: 16}}
 }
 
+// stream returns the spec of a load of appends, for visitors who all have the same address.
+func stream(viewers int) spec {
+	s := live(scenario.Live{Viewers: viewers, Notify: true})
+	s.setup.Streams = true
+	s.setup.Flags = append(s.setup.Flags, "--live-public=page:*", "--max-connections-per-address=0", "--user-request-limit=off")
+
+	return s
+}
+
 // live returns the spec of a live load. The limit on updates is on but out of reach, like that on notifications.
 func live(l scenario.Live) spec {
 	return spec{run: l.Run, setup: target.Setup{Flags: []string{anySockets, "--live-limit=1000000000/1m"}}, defaults: scenario.Options{InFlight: 4}}
@@ -171,6 +180,8 @@ var loads = []load{
 	{"live-one", "updates of one live resource with 5,000 viewers (--connections), 4 --in-flight; bytes per watch", live(scenario.Live{})},
 	{"live-many", "the same for 500 resources with ten viewers each", live(scenario.Live{Viewers: 10})},
 	{"live-own", "the same for 5,000 resources with one viewer each: the rate of POST /live", live(scenario.Live{Viewers: 1})},
+	{"stream-one", "appends to one public resource with 5,000 visitors (--connections), 4 --in-flight", stream(0)},
+	{"stream-many", "the same for 500 resources with ten visitors each", stream(10)},
 	{"notify-one", "like live-one, with notifications to one user who has all the sockets", live(scenario.Live{Notify: true})},
 	{"notify-own", "like live-own, with POST /notify to 5,000 users", live(scenario.Live{Viewers: 1, Notify: true})},
 	{"memory", "Redis's bytes for a user with 1, 10 and 100 notifications, and for an idempotency record", memoryOn(target.Setup{})},

@@ -136,6 +136,7 @@ func start(ctx context.Context, b *target.Builder, kind target.Kind, setup targe
 	if err != nil {
 		return nil, err
 	}
+	peers.Streams = setup.Streams
 	return peers.Start(ctx, kind)
 }
 

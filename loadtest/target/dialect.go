@@ -40,10 +40,14 @@ type herald struct {
 	simple
 	key      string // a backend's API key or JWT
 	tls      bool
+	streams  bool     // see Setup.Streams
 	sessions []string // session ids by user
 }
 
 func (h *herald) Upgrade(host string, user int, since int64) []byte {
+	if h.streams {
+		return wire.Upgrade(host, "/ws?visitor&watch=page:"+wire.UserID(user))
+	}
 	target := "/ws"
 	if since >= 0 {
 		target += "?since=" + strconv.FormatInt(since, 10)
@@ -64,6 +68,10 @@ func (*herald) Frame(payload []byte) ([]byte, bool) {
 func (*herald) SendText() []byte { return []byte(`{"type":"ping"}`) }
 
 func (h *herald) Notify(host string, message []byte) []byte {
+	if h.streams {
+		body := `{"about":"page:` + wire.AnyUser + `","append":[` + string(message) + `]}`
+		return wire.Post(host, "/live", []byte(body), jsonType, h.authorization())
+	}
 	return wire.Post(host, "/notify", notifyBody(message), jsonType, h.authorization())
 }
 

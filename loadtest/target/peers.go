@@ -20,6 +20,8 @@ import (
 
 // Peers starts the servers that the gateway is compared with.
 type Peers struct {
+	Streams bool // see Setup.Streams
+
 	dir string // loadtest/peers of the checkout
 }
 
@@ -62,7 +64,7 @@ func (p *Peers) Start(ctx context.Context, kind Kind) (_ *Server, err error) {
 	case BaselineUnlimited:
 		err = p.node(ctx, s, "baseline.js", url, "off")
 	case SocketIO:
-		err = p.node(ctx, s, "socketio.js", url)
+		err = p.node(ctx, s, "socketio.js", url, strconv.FormatBool(p.Streams))
 	case Nchan:
 		err = p.nginx(ctx, s)
 	case Raw:

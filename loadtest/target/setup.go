@@ -38,6 +38,7 @@ type Setup struct {
 	Mail       bool     // the gateways send e-mail, to a server in this process that discards it
 	Login      bool     // sockets log in with an app in this process, which the gateways ask every second
 	Relay      bool     // the gateways reach Redis through Server.Relay
+	Streams    bool     // visitors stand for users and appends for notifications; socket.io uses its Redis streams adapter
 	Flags      []string // are added to the gateways' flags, and override them
 	RedisFlags []string // are added to those of each redis-server
 }
@@ -47,6 +48,9 @@ func (u Setup) Start(ctx context.Context, b *Builder) (*Server, error) {
 	all, err := u.group(ctx, b)
 	if err != nil {
 		return nil, err
+	}
+	for _, s := range all {
+		s.Dialect.(*herald).streams = u.Streams
 	}
 	all[0].Share(all)
 	return all[0], nil
