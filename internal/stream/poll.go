@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"strings"
+	"slices"
 	"sync"
 	"time"
 
@@ -84,6 +84,9 @@ type pollAnswer struct {
 func (a *pollAnswer) Write(p []byte) (int, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if !a.done {
+		a.frames = slices.Grow(a.frames, len(p))
+	}
 	for rest := p; len(rest) > 0 && !a.done; {
 		rest = a.addLocked(rest)
 	}
@@ -143,29 +146,29 @@ func (a *pollAnswer) answerLocked() {
 		return
 	}
 	if len(a.frames) == 0 && !a.atOnce {
-		a.writeLocked("HTTP/1.1 204 No Content\r\n" + pollHead + a.head + "\r\n")
+		a.writeLocked([]byte("HTTP/1.1 204 No Content\r\n" + pollHead + a.head + "\r\n"))
 		return
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, `{"frames":[%s]`, bytes.TrimSuffix(a.frames, []byte(",")))
+	const start = `{"frames":[`
+	frames, end := bytes.TrimSuffix(a.frames, []byte(",")), "]}"
 	if a.hello != nil {
-		fmt.Fprintf(&b, `,"last":%d,"hello":%s`, a.last, a.hello)
+		end = fmt.Sprintf(`],"last":%d,"hello":%s}`, a.last, a.hello)
 	}
-	b.WriteByte('}')
-	a.writeLocked(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n%s%s\r\n%s",
-		b.Len(), pollHead, a.head, b.String()))
+	head := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n%s%s\r\n%s",
+		len(start)+len(frames)+len(end), pollHead, a.head, start)
+	a.writeLocked(slices.Concat(head, frames, []byte(end)))
 }
 
 // write answers with the whole text of an answer, head included.
 func (a *pollAnswer) write(answer string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.writeLocked(answer)
+	a.writeLocked([]byte(answer))
 }
 
 // writeLocked closes the connection behind the answer.
-func (a *pollAnswer) writeLocked(answer string) {
-	a.done, a.rest, a.frames, a.hello = true, []byte(answer), nil, nil
+func (a *pollAnswer) writeLocked(answer []byte) {
+	a.done, a.rest, a.frames, a.hello = true, answer, nil, nil
 	if a.flushLocked(a.conn.Write) {
 		return
 	}

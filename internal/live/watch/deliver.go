@@ -11,9 +11,13 @@ import (
 )
 
 const (
-	frameOverhead = 128       // about the bytes that a frame has besides its message
-	maxPieceBytes = 8 << 10   // of the updates that are offered to a socket together
-	maxPollBytes  = 256 << 10 // after which a poll gets no more frames
+	frameOverhead = 128     // about the bytes that a frame has besides its message
+	maxPieceBytes = 8 << 10 // of the updates that are offered to a socket together
+
+	// A poll gets no more frames once it has maxPollBytes, or minPollBytes while all open polls have maxPolledBytes.
+	maxPollBytes   = 256 << 10
+	minPollBytes   = 8 << 10
+	maxPolledBytes = 8 << 20
 )
 
 // update is a message from a resource's channel, or an entry that a read has returned.
@@ -179,7 +183,7 @@ func (d *Dispatcher) offer(c *client, frames *hub.Frames) (sent bool) {
 		return false
 	}
 	if d.cork.Offer(c.sock, frames) {
-		c.countIfPolled(frames)
+		d.countIfPolled(c, frames)
 		return true
 	}
 
@@ -193,22 +197,24 @@ func (d *Dispatcher) offer(c *client, frames *hub.Frames) (sent bool) {
 }
 
 // countIfPolled ends a poll's live frames once it has enough. It never has a backlog, because its answer is in memory.
-func (c *client) countIfPolled(frames *hub.Frames) {
+func (d *Dispatcher) countIfPolled(c *client, frames *hub.Frames) {
 	if !c.polls {
 		return
 	}
 
 	for _, frame := range frames.List {
-		c.polled += int32(len(frame.JSON))
+		c.polled += len(frame.JSON)
+		d.polled += len(frame.JSON)
 	}
 
-	c.stalled = c.polled >= maxPollBytes
+	c.stalled = c.polled >= maxPollBytes || (c.polled >= minPollBytes && d.polled >= maxPolledBytes)
 }
 
 // resume flushes the watches of a client whose backlog is gone. They take turns, so that a busy resource cannot keep the
 // others waiting.
 func (d *Dispatcher) resume(c *client) {
 	c.stalled = false
+	c.sock.Heard() // a slow page is alive, although its ping may wait behind many frames
 
 	for i, w := range c.watches {
 		d.flush(w)

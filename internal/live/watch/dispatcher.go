@@ -66,6 +66,7 @@ type Dispatcher struct {
 	unread     []*resource            // the resources of pending that are not being read, oldest first
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
+	polled     int                        // bytes that the open polls have been sent
 	lagging    []*watch                   // those that wait for their turn to catch up
 	pieces     map[[2]*update]*hub.Frames // by their first and last update
 	vacancies  vacancies

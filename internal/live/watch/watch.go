@@ -32,7 +32,7 @@ type client struct {
 	watches []*watch
 	stalled bool // a poll is full, or the socket has a backlog and a goroutine waits until that is gone
 	polls   bool
-	polled  int32         // bytes that a poll has been sent
+	polled  int           // bytes that a poll has been sent
 	settled chan struct{} // closed once no watch waits for its check; nil unless Open waits for that
 }
 
@@ -228,6 +228,8 @@ func (d *Dispatcher) remove(w *watch) {
 	c.watches = slices.DeleteFunc(c.watches, func(other *watch) bool { return other == w })
 
 	if len(c.watches) == 0 {
+		d.polled -= c.polled
+
 		d.mu.Lock()
 		delete(d.clients, c.sock)
 		d.mu.Unlock()
