@@ -18,7 +18,7 @@ import (
 // 4004, unless Options.RefuseNew is set. So sockets whose clients are gone lock no one out.
 // The limits are per node, which saves a round trip.
 func (h *Hub) Join(s *Socket, authenticated time.Time) error {
-	if s.Visitor {
+	if s.IsVisitor() {
 		return h.addVisitor(s)
 	}
 	replaced, err := h.add(s, authenticated)
@@ -119,7 +119,7 @@ func (h *Hub) Leave(s *Socket) {
 	if !h.remove(s) {
 		return
 	}
-	if s.Visitor {
+	if s.IsVisitor() {
 		h.visitors.Add(-1)
 	} else {
 		h.o.OnChange(s.UserID)
@@ -147,7 +147,7 @@ func (h *Hub) remove(s *Socket) bool {
 	u.sockets[len(u.sockets)-1] = nil
 	u.sockets = u.sockets[:len(u.sockets)-1]
 	s.cutLocked()
-	if len(u.sockets) == 0 && s.Visitor {
+	if len(u.sockets) == 0 && s.IsVisitor() {
 		delete(sh.visitors, s.UserID)
 	} else if len(u.sockets) == 0 {
 		delete(sh.users, s.UserID)

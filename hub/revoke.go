@@ -88,7 +88,7 @@ func (h *Hub) WithSession(n int, f func([]*Socket) bool) {
 
 // WithToken returns all sockets of users that no session authenticated.
 func (h *Hub) WithToken() []*Socket {
-	return slices.DeleteFunc(h.all(), func(s *Socket) bool { return s.Session != "" || s.Visitor })
+	return slices.DeleteFunc(h.all(), func(s *Socket) bool { return s.Session != "" || s.IsVisitor() })
 }
 
 // OfSession returns the user's sockets that the session authenticated.

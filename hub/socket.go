@@ -67,7 +67,6 @@ type Socket struct {
 	cut     bool // has left, is revoked or replaced: is sent nothing announced later
 	settled bool // is live, or was: last belongs to user.mu for good
 	Resumed bool // static after Join: the client named the last notification that it had
-	Visitor bool // static after Join: the client has no user, and UserID stands for its address
 	Quiet   bool // static after Join: the client wants notifications in quiet hours too
 
 	lacksRead bool // may not have been sent user.read

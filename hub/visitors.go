@@ -2,13 +2,20 @@ package hub
 
 import (
 	"cmp"
+	"strings"
 	"time"
 )
+
+// VisitorMark and a client's address are the UserID of a socket without a user. No user ID has a control character.
+const VisitorMark = "\n"
+
+// IsVisitor reports whether the client has no user.
+func (s *Socket) IsVisitor() bool { return strings.HasPrefix(s.UserID, VisitorMark) }
 
 // Visitors returns the number of sockets without a user.
 func (h *Hub) Visitors() int64 { return h.visitors.Load() }
 
-// CheckVisitor returns the error that Join would return now for a visitor of an address.
+// CheckVisitor returns the error that Join would return now for a visitor. address begins with VisitorMark.
 func (h *Hub) CheckVisitor(address string) error {
 	sh := h.shard(address)
 	sh.mu.RLock()

@@ -155,7 +155,7 @@ func TestSlowReaderEndsWithTheNewestUpdateOfEachResource(t *testing.T) {
 	t.Parallel()
 
 	for _, loop := range []string{"on", "off"} {
-		g := apptest.Start(t, "HERALD_EVENT_LOOP="+loop)
+		g := apptest.Start(t, "HERALD_EVENT_LOOP="+loop, public)
 		ana := open(t, g, "ana")
 		newest := map[string]int64{}
 

@@ -60,7 +60,7 @@ func (s *Server) admitVisitor(c *fiber.Ctx, over transportKind) (a stream.Admiss
 		return a, errNoVisitors
 	}
 
-	address := "\n" + limiter.Subject(s.clientIP(c)) // no user ID contains a control character
+	address := hub.VisitorMark + limiter.Subject(s.clientIP(c))
 	if !s.own.Allow(address) {
 		s.warnOfSharedAddress(c)
 		return a, errAddressRequests
@@ -71,7 +71,7 @@ func (s *Server) admitVisitor(c *fiber.Ctx, over transportKind) (a stream.Admiss
 		return a, err
 	}
 
-	a.Visitor, a.UserID = true, address
+	a.UserID = address
 
 	for _, w := range a.Watches {
 		if c.Method() != fiber.MethodPost && !public.Has(w.Thing) {

@@ -148,7 +148,7 @@ func (p *fixture) expect(calls ...string) {
 
 func TestFramesOfAClientReachItsInbox(t *testing.T) {
 	p := newFixture(t)
-	p.connect(p.streams(), "ack.after", "ack.hidden", "live")
+	p.connect(p.streams(), "ack.after", "ack.hidden", "live", "live.append")
 
 	p.send(`{"type":"ack","upTo":%d}`, p.id)
 	p.expect("Turn")

@@ -22,7 +22,7 @@ func Transport(f hub.Framing) string {
 // remember notes why a connection has ended. A poll that was answered is no event, and visitors have no history.
 func (s *Streams) remember(sock *hub.Socket) {
 	v := sock.View()
-	if sock.Visitor || v.Framing == pollFrames && v.Code < notify.CloseExpired {
+	if sock.IsVisitor() || v.Framing == pollFrames && v.Code < notify.CloseExpired {
 		return
 	}
 	why := history.Lost

@@ -37,7 +37,7 @@ func (st *stream) base() *stream { return st }
 // The socket joins, then the broker subscribes to the user's messages, then the state is read:
 // what is announced from then on is either in the pages that catchUp reads or noticed by GoLive.
 func (st *stream) join(a Admission, r receiver) {
-	if a.Visitor || a.Raw {
+	if st.sock.IsVisitor() || a.Raw {
 		st.joinToWatch(a, r)
 	} else if failpoint.On(failpoint.ReadBeforeJoin) {
 		st.readThenJoin(a, r)

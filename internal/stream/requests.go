@@ -37,7 +37,7 @@ func (st *stream) message(text bool, data []byte, flush func()) (ping bool, code
 		st.s.Watches.Watch(st.sock, f.Watch)
 	case f.Kind == notify.ClientUnwatch:
 		st.s.Watches.Unwatch(st.sock, f.Watch.Thing)
-	case st.sock.Visitor:
+	case st.sock.IsVisitor():
 		flush()
 		st.reject(errors.New("a visitor can send only watch, unwatch and ping"))
 	default:

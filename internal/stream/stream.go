@@ -210,7 +210,6 @@ type Admission struct {
 	ByTicket  bool         // a ticket proved the client: its session is looked up after the join
 
 	Watches []notify.Watch // the live resources that an event stream or poll watches
-	Visitor bool           // the client has no user, and UserID stands for its address
 	Raw     bool           // an event stream has only the text of its one watch
 
 	until time.Time // when a poll ends; zero: never
@@ -291,7 +290,6 @@ func (s *Streams) begin(conn transport.Conn, out hub.Transport, head []byte, a A
 	st.sock = s.Hub.NewSocket(a.UserID, a.Session, f, out)
 	st.sock.SetDeadline(a.until)
 	st.sock.Data, st.sock.Resumed, st.sock.Quiet = st, a.Resuming, a.Quiet
-	st.sock.Visitor = a.Visitor
 	s.open.add()
 	st.sock.Cork(head)
 	return &opening{receiver: r, conn: conn, a: a}

@@ -19,7 +19,7 @@ const renewTicket = auth.TicketLife / 2
 // Pinged is the hub's Options.OnPing: every renewTicket it sends a new resume ticket with a ping.
 func (s *Streams) Pinged(sock *hub.Socket) {
 	st, ok := sock.Data.(*stream)
-	if !ok || s.o.Ticket == nil || sock.Visitor {
+	if !ok || s.o.Ticket == nil || sock.IsVisitor() {
 		return
 	}
 	now := uint32(time.Now().Unix())

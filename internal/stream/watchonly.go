@@ -21,7 +21,7 @@ func (st *stream) joinToWatch(a Admission, r receiver) {
 		return
 	}
 
-	if a.Visitor {
+	if st.sock.IsVisitor() {
 		st.sock.Send("hello", fmt.Appendf(nil, visitorHello, random.Hex(12), st.s.o.Ping/time.Second))
 	} else if st.s.Bus.Follow(st.s.ctx, a.UserID) != nil { // the node must hear of the user's logout
 		r.unavailable()

@@ -84,7 +84,7 @@ func (d *Dispatcher) startRead(r *resource) {
 
 	var userIDs []string
 	for _, w := range batch {
-		if !w.client.sock.Visitor {
+		if !w.client.sock.IsVisitor() {
 			userIDs = append(userIDs, w.client.sock.UserID)
 		}
 	}
@@ -118,7 +118,7 @@ func (d *Dispatcher) beginCheck(w *watch) bool {
 	}
 
 	w.unpaid = w.unpaid && !d.o.Admit(w.client.sock.UserID)
-	if w.unpaid && w.client.sock.Visitor {
+	if w.unpaid && w.client.sock.IsVisitor() {
 		d.postpone(w)
 		return false
 	}
@@ -155,7 +155,7 @@ func (d *Dispatcher) apply(r *resource, batch []*watch, snapshot live.Snapshot, 
 	d.settleVacancy(r)
 
 	for _, w := range batch {
-		grant, isUser := live.PublicGrant, !w.client.sock.Visitor
+		grant, isUser := live.PublicGrant, !w.client.sock.IsVisitor()
 		if isUser && err == nil {
 			grant = pop(&snapshot.Grants)
 		}

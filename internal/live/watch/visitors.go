@@ -28,10 +28,12 @@ func (r *resource) isVacant() bool { return len(r.list) == 0 && r.users == 0 && 
 
 // mayHold reports whether the limits let a watch keep its resource, which has just been read.
 func (d *Dispatcher) mayHold(w *watch) bool {
-	r, v, address := w.resource, &d.vacancies, w.client.sock.UserID
+	r := w.resource
 	if !r.isVacant() || r.holder != "" {
 		return true
 	}
+
+	v, address := &d.vacancies, w.client.sock.UserID
 	if v.total >= maxVacant || v.ofAddress[address] >= maxVacantOfAddress {
 		return false
 	}

@@ -144,7 +144,7 @@ func (d *Dispatcher) add(sock *hub.Socket, request notify.Watch) {
 		sock.Send("error", notify.TooManyWatchesFrame(request.Thing))
 		return
 	}
-	if sock.Visitor && !d.o.Public.Has(request.Thing) {
+	if sock.IsVisitor() && !d.o.Public.Has(request.Thing) {
 		sock.Send("live", deniedFrame(request.Thing, 0))
 		return
 	}
@@ -202,7 +202,7 @@ func (d *Dispatcher) attach(w *watch, tag string) {
 	if len(r.watches) == 0 {
 		r.checkAt = d.nextCheck()
 	}
-	if !w.client.sock.Visitor {
+	if !w.client.sock.IsVisitor() {
 		r.users++
 	}
 
@@ -249,7 +249,7 @@ func (d *Dispatcher) detach(w *watch) {
 	r.watches[w.index] = last
 	r.watches = slices.Delete(r.watches, len(r.watches)-1, len(r.watches))
 
-	if !w.client.sock.Visitor {
+	if !w.client.sock.IsVisitor() {
 		r.users--
 	}
 

@@ -8,7 +8,7 @@ import (
 // needed are the commands of the gateway's scripts. A test compares them with the scripts
 // (internal/testing/rules/scripts_test.go).
 var needed = words(`
-	copy del exists get getrange hdel hexists hget hgetall hincrby hkeys hlen hmget hset hsetnx hvals lindex lrange lrem lset ltrim pexpire pexpireat pttl publish pubsub rename rpush
+	copy del exists get getrange hdel hexists hget hgetall hincrby hkeys hlen hmget hset hsetnx hvals lindex lpop lpos lpush lrange lrem lset ltrim pexpire pexpireat pttl publish pubsub rename rpush
 	set setrange strlen time type unlink xadd xdel xlen xrange xrevrange xtrim zadd zcard zcount zrange zrangebyscore zrem zremrangebyrank
 	zmscore zpopmin zremrangebylex zremrangebyscore zrevrange zrevrangebylex zscore zunionstore`)
 
