@@ -37,7 +37,7 @@ var trial = strings.Split(strings.NewReplacer("\n", "", "\t", "").Replace(`
 	time;set KEY 1;get KEY;mget KEY;getex KEY;getrange KEY 0 0;setrange KEY 0 1;strlen KEY;type KEY;exists KEY;rename KEY KEY;
 	expire KEY 60;pexpireat KEY 99999999999999;pexpire KEY 60000;pttl KEY;unlink KEY;
 	hset KEY f 1;hsetnx KEY g 1;hincrby KEY f 1;hget KEY f;hmget KEY f;hgetall KEY;hexists KEY f;hkeys KEY;hvals KEY;hlen KEY;hscan KEY 0;hstrlen KEY f;hdel KEY f;del KEY;
-	rpush KEY a b c d;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
+	rpush KEY a b c d;lpush KEY f;lpos KEY f;llen KEY;lindex KEY 0;lrange KEY 0 0;lset KEY 0 e;lrem KEY 1 e;ltrim KEY 0 -1;lpop KEY;rpop KEY;del KEY;
 	sadd KEY a;srandmember KEY;sismember KEY a;smembers KEY;sscan KEY 0;srem KEY a;del KEY;
 	zadd KEY 1 a 2 b;zcard KEY;zcount KEY 0 1;zscore KEY a;zmscore KEY a;zrange KEY 0 0;zrevrange KEY 0 0;zrevrangebylex KEY + -;zrangebyscore KEY 0 1;zscan KEY 0;
 	zrangebylex KEY - +;zrevrangebyscore KEY 1 0;zpopmin KEY;zrem KEY a;zremrangebylex KEY - +;zremrangebyrank KEY 0 0;zremrangebyscore KEY 0 1;del KEY;
