@@ -191,6 +191,23 @@ func TestIntegrationPushClickSkipsFramesAndOtherUsers(t *testing.T) {
 	bob.await("an untouched page", `!window.routed && !window.marked && !location.hash`)
 }
 
+// A page that fails to request a lock goes on without it, so other tests would notice only by chance.
+func TestIntegrationPushWaitsForItsLocks(t *testing.T) {
+	t.Parallel()
+
+	a := newPushApp(t, todaysClient, todaysClient)
+	for _, name := range []string{"herald-push", "herald-tray"} {
+		a.run(fmt.Sprintf(`window.release = window.pending = null;
+			void navigator.locks.request(%q, () => new Promise((done) => { release = done; }))`, name))
+		a.await("the lock "+name, `!!release`)
+
+		a.run(pageReturns)
+		a.await("a request for "+name, fmt.Sprintf(`(navigator.locks.query().then((locks) => { pending = locks.pending; }),
+			!!pending?.some(({name}) => name === %q))`, name))
+		a.run(`release()`)
+	}
+}
+
 // The app has tokens, so the worker has no cookie.
 func TestIntegrationPushClickIsReadWithoutAPage(t *testing.T) {
 	t.Parallel()

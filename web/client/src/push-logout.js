@@ -3,6 +3,7 @@
 // The subscription's owner is in localStorage, which a page can read at once, and in IndexedDB, which survives
 // localStorage.clear(). A logout first writes a mark, and removes it last. If the page is left in between, the next
 // page finds the mark and finishes the work.
+import {withLock} from './lock.js';
 import {ENDING, USER} from './push-keys.js';
 import {subscribed, subscriber, workers} from './subscriber.js';
 
@@ -16,6 +17,15 @@ const clients = /** @type {Set<import('./client.js').Client<any>>} */ (new Set()
 
 /** Without the permission, a browser has no subscription, but it may still have a record of one. */
 const mayHavePush = () => globalThis.navigator?.serviceWorker && (globalThis.Notification?.permission === 'granted' || subscribed());
+
+/**
+ * Makes the changes of the subscription take turns, in all pages. Each has several steps, and would otherwise undo
+ * parts of a later one. The task must not wait for another task.
+ *
+ * @template T
+ * @param {() => Promise<T>} task
+ */
+export const withPushLock = (task) => withLock('herald-push', 10_000, task);
 
 /**
  * Ends the subscription if a logout is unfinished, or if it belongs to someone other than `userId`. Otherwise it
@@ -80,6 +90,7 @@ export async function endPush(request, userId = '') {
   addEventListener('pagehide', mark); // the app may clear localStorage after the logout
 
   const ended = reconcile(request, undefined, userId).finally(() => removeEventListener('pagehide', mark));
+  withPushLock(() => ended.catch(() => {})); // a logout cannot wait for its turn, but later changes wait for it
   localStorage.removeItem(USER);
   mark(); // last, because it throws if localStorage is full
   await ended;
@@ -96,9 +107,11 @@ async function settleLogin(request, userId) {
 
   await Promise.allSettled([...clients].map((client) => client.ready()));
 
-  const owner = await reconcile(request);
-  const present = owner && [...clients].some((client) => client.userId === owner);
-  if (!present) await reconcile(request, userId);
+  await withPushLock(async () => {
+    const owner = await reconcile(request);
+    const present = owner && [...clients].some((client) => client.userId === owner);
+    if (!present) await reconcile(request, userId);
+  });
 }
 
 /**

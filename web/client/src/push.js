@@ -1,7 +1,7 @@
 import {takeClicks} from './clicks.js';
 import {coalesce, onReturn, whileAlive} from './lifecycle.js';
 import {ENDING, USER} from './push-keys.js';
-import {endPush, settlePush} from './push-logout.js';
+import {endPush, settlePush, withPushLock} from './push-logout.js';
 import {locate, register, trusted} from './registration.js';
 import {subscribed, subscriber} from './subscriber.js';
 import {ask, checkLogin, statusOf} from './subscription.js';
@@ -54,7 +54,6 @@ export class Push extends Base {
   #renewed = false; // since the user's credentials last changed
   #locale = ''; // last sent to the gateway, or about to be
   #ended = false; // the subscription has, and there is no new one yet
-  #renewal = Promise.resolve(); // the latest
   #announced; // the state at the last `change`
 
   /**
@@ -72,7 +71,7 @@ export class Push extends Base {
     followTray(herald);
     whileAlive(herald, (signal) => this.#followPage(signal));
 
-    herald.on('open', ({userId}) => this.#renew(userId));
+    herald.on('open', ({userId}) => this.#renewInTurn(userId));
     let asFormer = this.#request; // with the credentials of the user who was cleared
     herald.on('clear', ({userId, loggedOut, byGateway, request}) => {
       this.#renewed = false; // the gateway ends a subscription with its session, and the user may get a new one
@@ -86,8 +85,8 @@ export class Push extends Base {
       if (code === 4001) this.#renewed = false; // the gateway may have suspended the subscription
       if (state === 'closed' && code === 4001 && remembered) this.#disableIfEnded(remembered, asFormer).catch(() => {});
     });
-    if (herald.state === 'open') herald.ready().then(({userId}) => this.#renew(userId), () => {});
-    else this.#restore();
+    if (herald.state === 'open') herald.ready().then(({userId}) => this.#renewInTurn(userId), () => {});
+    else withPushLock(() => this.#restore());
   }
 
   /** @returns {PushState} */
@@ -132,11 +131,13 @@ export class Push extends Base {
     }
     if (await Notification.requestPermission() === 'granted') {
       const {userId} = await this.#herald.ready();
-      await settlePush(this.#request, userId); // the previous user's endpoint must not be used again
-      await this.#subscribe(userId);
-      localStorage.setItem(USER, userId);
-      if (userId !== this.#herald.userId) await this.#end(this.#request, userId); // the user has logged out meanwhile
-      else if (this.#locale !== language()) await this.#renew(userId);
+      await withPushLock(async () => {
+        await settlePush(this.#request, userId); // the previous user's endpoint must not be used again
+        await this.#subscribe(userId);
+        localStorage.setItem(USER, userId);
+        if (userId !== this.#herald.userId) await this.#end(this.#request, userId); // the user has logged out meanwhile
+        else if (this.#locale !== language()) await this.#renew(userId);
+      });
     }
     this.#announce();
     return this.state;
@@ -174,7 +175,7 @@ export class Push extends Base {
   #followPage(signal) {
     const herald = this.#herald;
     const observer = globalThis.MutationObserver && new MutationObserver(() => {
-      if (herald.state === 'open' && herald.userId) this.#renew(herald.userId); // otherwise the next connection does
+      if (herald.state === 'open' && herald.userId) this.#renewInTurn(herald.userId); // otherwise the next connection does
     });
 
     observer?.observe(document.documentElement, {attributeFilter: ['lang']});
@@ -184,7 +185,7 @@ export class Push extends Base {
       instances.delete(this);
     };
 
-    const verify = coalesce(() => this.#verify());
+    const verify = coalesce(() => withPushLock(() => this.#verify()));
     const refresh = () => {
       this.#announce();
       verify();
@@ -211,7 +212,6 @@ export class Push extends Base {
   /** Renews the subscription unless both the browser and the gateway still have it. */
   async #verify() {
     const herald = this.#herald;
-    await this.#renewal.catch(() => {});
     await this.#restore();
     if (!this.#wanted) return;
 
@@ -248,8 +248,11 @@ export class Push extends Base {
   /** @type {import('./types.js').Clear['request']} */
   #request = (path, init) => this.#herald.request(path, init);
 
+  /** @param {string} userId */
+  #renewInTurn(userId) { withPushLock(() => this.#renew(userId)); }
+
   /**
-   * The subscription may have expired, or the gateway's key or the page's language have changed.
+   * The subscription may have expired, or the gateway's key or the page's language have changed. The caller has the lock.
    *
    * @param {string} userId who is connected
    * @param {Awaited<ReturnType<typeof statusOf>>} [status] if it has just been read
@@ -260,8 +263,7 @@ export class Push extends Base {
     this.#renewed = true;
     this.#locale = language();
     try {
-      this.#renewal = this.#subscribe(userId, status);
-      await this.#renewal;
+      await this.#subscribe(userId, status);
     } catch {
       this.#renewed = false; // the next connection tries again
     }
