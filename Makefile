@@ -98,9 +98,10 @@ fuzz: ## every fuzz target for FUZZTIME=30s each
 compat: deps ## the tests that depend on Redis, on REDIS_SERVER=/path (default: Valkey), REDIS_TOPOLOGY=cluster
 	scripts/compat.sh
 
-kvrocks: ## the model test, kill -9 and the doctor on Apache Kvrocks: REDIS_SERVER=/path, or the one on PATH
+kvrocks: ## the model test, live lists, kill -9 and the doctor on Apache Kvrocks: REDIS_SERVER=/path, or the one on PATH
 	"$${REDIS_SERVER:=kvrocks}" --version | grep '^kvrocks'
-	REDIS_SERVER="$${REDIS_SERVER:-kvrocks}" REQUIRE_TOOLS=1 scripts/gotest.sh '-count=1 -run ^TestModel$$|Kvrocks ./internal/inbox ./tests/e2e'
+	REDIS_SERVER="$${REDIS_SERVER:-kvrocks}" REQUIRE_TOOLS=1 scripts/gotest.sh '-count=1 -run ^TestModel$$|Kvrocks ./internal/inbox ./tests/e2e' \
+		'-count=1 -run PageGets|ListKeeps|RetriedAppend|LifeOfAList|VisitorGets ./internal/live'
 
 chart: ## examine the Helm chart and the manifests with the code of Helm, which compiles for minutes
 	go test -C tests/chart -count=1 ./...

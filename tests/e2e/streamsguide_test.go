@@ -83,6 +83,19 @@ const [id, name] = [17, 'Bo'];
 %s
 await streamAnswer(7, process.stdin.setEncoding('utf8'));`
 
+func TestStreamsGuideShowsTheExamplesCode(t *testing.T) {
+	t.Parallel()
+
+	oneLine := func(code string) string { return strings.Join(strings.Fields(code), " ") }
+	example := oneLine(withoutTypes(t, realtimeDir+"/comments.js") + withoutTypes(t, realtimeDir+"/public/comments.js"))
+
+	for _, code := range gatewaytest.CodeBlocks(withoutTypes(t, "../../docs/streams.md"), "js") {
+		if strings.Contains(code, "comment") && !strings.Contains(example, oneLine(code)) {
+			t.Errorf("the example lacks\n%s", code)
+		}
+	}
+}
+
 func TestIntegrationRecipesOfTheStreamsGuide(t *testing.T) {
 	t.Parallel()
 
