@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"herald/internal/testing/gatewaytest"
@@ -45,30 +44,69 @@ func (s *scenario) backendNode() int {
 	return node
 }
 
-// publish starts an update in the background. A version of 0 is none.
-func (s *scenario) publish(r resource, version int64, padding int) {
-	u := &update{resource: r, version: version, padding: padding}
+// newNode picks a node that can respond, and that knows appends.
+func (s *scenario) newNode() int {
 	node := s.backendNode()
+	for node == s.unusable || s.isOld(node) {
+		node = (node + 1) % nodeCount
+	}
 
-	body := struct {
-		resource
+	return node
+}
 
-		Message message `json:"message"`
-		Version int64   `json:"version,omitempty"`
-	}{r, message{Padding: strings.Repeat("x", padding)}, version}
+// publish starts a plain update in the background. A version of 0 is none.
+func (s *scenario) publish(r resource, version int64, padding int) {
+	s.post(s.backendNode(), &update{resource: r, version: version, padding: padding})
+}
+
+// extend starts an append of one to three messages in the background. Most appends have an ID, and some have a long ttl.
+func (s *scenario) extend(r resource, padding int) {
+	u := &update{resource: r, appended: 1 + s.random.IntN(3), padding: padding, ttl: pick(s, []int{0, 0, 1800, 7200})}
+
+	if s.random.IntN(4) > 0 {
+		u.id = fmt.Sprint("append-", s.random.Int64())
+		s.lastIDs[r] = u.id
+	}
+
+	s.post(s.newNode(), u)
+}
+
+// retry repeats the ID of a resource's latest append, if there is one. Its message is new, so that the judge can tell
+// which attempt was stored.
+func (s *scenario) retry(r resource) {
+	if s.lastIDs[r] != "" {
+		s.post(s.newNode(), &update{resource: r, appended: 1, id: s.lastIDs[r]})
+	}
+}
+
+// change starts a plain update or an append.
+func (s *scenario) change(r resource, padding int) {
+	if s.random.IntN(2) == 0 {
+		s.publish(r, 0, padding)
+	} else {
+		s.extend(r, padding)
+	}
+}
+
+// post records an update, and sends it in the background.
+func (s *scenario) post(node int, u *update) {
+	var body updateRequest
 
 	s.locked(func() {
-		u.epoch = s.epochs[r]
-		body.Message.Update = len(s.updates)
+		u.epoch = s.epochs[u.resource]
+		u.index = len(s.updates)
 		s.updates = append(s.updates, u)
+
+		body = u.request()
+		u.bytes = len(body.Message) + len(body.Append)
 	})
 
-	s.log("update %d of %s, version %d, on node %d", body.Message.Update, r, version, node)
+	s.log("update %d of %s, version %d, appending %d, ID %q, ttl %d, on node %d", u.index, u.resource, u.version, u.appended, u.id, u.ttl, node)
 
 	s.publishing.Go(func() error {
 		var response struct {
-			Seq   int64
-			Stale bool
+			Seq              int64
+			Stale, Duplicate bool
 		}
 
 		c := s.request(node, "POST", "/live", body, &response)
@@ -77,10 +115,37 @@ func (s *scenario) publish(r resource, version int64, padding int) {
 			u.call = c
 			u.seq = response.Seq
 			u.stale = response.Stale
+
+			if u.appended > 0 {
+				u.stale = response.Duplicate
+			}
 		})
 
 		return nil
 	})
+}
+
+type updateRequest struct {
+	resource
+
+	Message json.RawMessage `json:"message,omitempty"`
+	Append  json.RawMessage `json:"append,omitempty"`
+	ID      string          `json:"id,omitempty"`
+	Version int64           `json:"version,omitempty"`
+	TTL     int             `json:"ttl,omitempty"`
+}
+
+func (u *update) request() updateRequest {
+	body := updateRequest{resource: u.resource, ID: u.id, Version: u.version, TTL: u.ttl}
+	messages := u.messages()
+
+	if u.appended > 0 {
+		body.Append, _ = json.Marshal(messages)
+	} else {
+		body.Message, _ = json.Marshal(messages[0])
+	}
+
+	return body
 }
 
 // awaitUpdates returns when all updates have a response.
@@ -99,8 +164,10 @@ type accessRequest struct {
 
 type accessResponse struct{ Refused []string }
 
-// grant takes a ttl in seconds, or 0 for the default.
+// grant takes a ttl in seconds, or 0 for the default. A public resource gets no viewers, because its pages go on watching
+// after a denial, and nothing says when the next grant lists them again.
 func (s *scenario) grant(r resource, viewers bool, ttl int, users ...string) {
+	viewers = viewers && !r.isPublic()
 	node := s.backendNode()
 	request := accessRequest{resource: r, Allow: users, TTL: ttl, Viewers: &viewers}
 
@@ -169,6 +236,10 @@ func (s *scenario) deny(kind denialKind, user string, r resource) *denial {
 		d.call = s.request(node, "DELETE", "/live?"+r.query(noWorkspace), nil, nil)
 
 		s.locked(func() { s.epochs[r]++ })
+
+		if s.isOld(node) { // it knows no IDs, so it cannot end them
+			delete(s.lastIDs, r)
+		}
 	case byUser:
 		d.covers = func(u string, _ resource) bool { return u == user }
 		d.call = s.request(node, "DELETE", userPath+"/live", nil, nil)
@@ -216,27 +287,30 @@ func (s *scenario) notify(user string) (id int64) {
 // wrongState compares GET /live with the model. Its viewers only have to be right in the end.
 func (s *scenario) wrongState(r resource, final bool) (list []string) {
 	var state struct {
-		Seq     int64
-		Message *message
+		storedState
+
 		Viewers struct {
 			Count int
 			Users []string
 		}
 	}
 
-	s.request(s.backendNode(), "GET", "/live?"+r.query(false), nil, &state)
+	node := s.backendNode()
+	s.request(node, "GET", "/live?"+r.query(false), nil, &state)
 	slices.Sort(state.Viewers.Users)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	messageSeq := int64(0)
-	if state.Message != nil {
-		messageSeq = s.updates[state.Message.Update].seq
-	}
+	stored := s.lists[r]
 
-	if state.Seq != s.newest[r] || messageSeq != state.Seq {
-		s.violate("GET /live has seq %d of %s and the message of %d, but the newest is %d", state.Seq, r, messageSeq, s.newest[r])
+	switch {
+	case s.isOld(node) && stored.hasAppends():
+		if state.Message != nil || state.Messages != nil {
+			s.violate("GET /live on an old node shows %s of %s, which has appends", state.storedState, r)
+		}
+	case !state.equal(stored.state()):
+		s.violate("GET /live has %s of %s, want %s", state.storedState, r, stored.state())
 	}
 
 	if !final {

@@ -54,7 +54,8 @@ var faults = []struct {
 }
 
 // changeOnce starts a fault, and lets a page on the faulty node watch new resources. Then each of them gets a single
-// update or denial, so no later step can make up for a node that mishandles it.
+// update, append or denial, so no later step can make up for a node that mishandles it. A visitor does the same with two
+// public lists.
 func (s *scenario) changeOnce(startFault func()) {
 	user := fmt.Sprint("solo", len(s.pages))
 	p := s.open(user, "ws", s.faulty)
@@ -66,6 +67,16 @@ func (s *scenario) changeOnce(startFault func()) {
 		s.grant(r, false, 0, user)
 	}
 
+	guest := s.open(visitor, pick(s, transports), s.faulty)
+	lots := []resource{{About: "lot:" + user + ":extended"}, {About: "lot:" + user + ":deleted"}}
+
+	for _, r := range []resource{fresh[1], lots[0], lots[1]} {
+		s.extend(r, 0)
+	}
+
+	s.awaitUpdates()
+	s.locked(s.checkUpdates)
+
 	s.notify(user)
 	s.await(func() []string { return s.unmet(p, false) })
 
@@ -75,17 +86,23 @@ func (s *scenario) changeOnce(startFault func()) {
 		s.watch(p, r)
 	}
 
+	for _, r := range lots {
+		s.watch(guest, r)
+	}
+
 	// The node should have sent its reads by the time of the changes. Most faults hold up the answers, so do not insist.
 	await.Within(200*time.Millisecond, func() (answered bool) {
-		s.locked(func() { answered = len(s.unmet(p, false)) == 0 })
+		s.locked(func() { answered = len(s.unmet(p, false))+len(s.unmet(guest, false)) == 0 })
 
 		return answered
 	})
 
 	s.publish(fresh[0], 0, 0)
-	s.publish(fresh[1], 0, 0)
+	s.change(fresh[1], 0)
+	s.extend(lots[0], 0)
 	s.deny(byAccess, user, fresh[2])
 	s.deny(byDeletion, user, fresh[3])
+	s.deny(byDeletion, user, lots[1])
 	s.awaitUpdates()
 }
 
@@ -125,7 +142,7 @@ func (s *scenario) loseDenials() {
 	s.deny(byAccess, "stranger", tickets[1])
 
 	for _, r := range tickets {
-		s.publish(r, 0, 0)
+		s.change(r, 0)
 	}
 }
 
@@ -134,7 +151,6 @@ func (s *scenario) loseDenials() {
 func (s *scenario) takeBack() {
 	const user = "rewound"
 
-	ctx := s.t.Context()
 	r := resource{About: user}
 	s.grant(r, false, 0, user)
 
@@ -145,28 +161,92 @@ func (s *scenario) takeBack() {
 	s.publish(r, 0, 0)
 	s.settle(false)
 
-	var restore func()
-
-	for _, primary := range s.primaries {
-		client := primary.Client()
-
-		for _, key := range client.Keys(ctx, "*live:{*"+r.About+"}:update").Val() {
-			dump := client.Dump(ctx, key).Val()
-			restore = func() { s.command(primary, "RESTORE", key, time.Hour.Milliseconds(), dump, "REPLACE") }
-		}
-	}
-
-	if restore == nil {
-		s.t.Fatalf("no key holds the update of %s", r)
-	}
+	restore := s.saveKeys(r)
 
 	s.publish(r, 0, 0)
 	s.settle(false)
 
 	s.log("taking back the last update of %s", r)
-	s.locked(func() { s.takenBack[revision{r, s.newest[r]}] = true })
+	s.locked(func() { s.takenBack[revision{r, s.lists[r].newest()}] = true })
+	restore()
+	s.endSubscriptions()
+}
+
+// takeBackAppends is takeBack for a list. Sometimes the writer repeats a lost append before or after the subscriptions end.
+func (s *scenario) takeBackAppends() {
+	r := resource{About: "status"}
+
+	for node, transport := range transports {
+		s.watch(s.open(visitor, transport, node), r)
+	}
+
+	s.change(r, 0)
+	s.awaitUpdates()
+	s.post(s.newNode(), &update{resource: r, appended: 1, id: "kept"})
+	s.settle(false)
+
+	restore := s.saveKeys(r)
+
+	s.extend(r, 0)
+	s.post(s.newNode(), &update{resource: r, appended: 1, id: "lost"})
+	s.settle(false)
+
+	s.log("taking back the last two appends to %s", r)
+
+	s.locked(func() {
+		for _, u := range latest(s.lists[r].history, 2) {
+			s.takenBack[revision{r, u.seq}] = true
+		}
+	})
+
 	restore()
 
+	steps := []func(){s.endSubscriptions}
+	if s.random.IntN(3) > 0 {
+		steps = append(steps, func() {
+			s.post(s.newNode(), &update{resource: r, appended: 1, id: "kept"})
+			s.post(s.newNode(), &update{resource: r, appended: 1, id: "lost"})
+			s.awaitUpdates()
+		})
+	}
+
+	for _, i := range s.random.Perm(len(steps)) {
+		steps[i]()
+	}
+}
+
+// saveKeys returns a function that puts all present keys of a resource back at once. The resource's name must need no
+// escaping in a key.
+func (s *scenario) saveKeys(r resource) (restore func()) {
+	ctx := s.t.Context()
+
+	for _, primary := range s.primaries {
+		client := primary.Client()
+
+		keys := client.Keys(ctx, "*live:{*"+r.About+"}:*").Val()
+		if len(keys) == 0 {
+			continue
+		}
+
+		transaction := client.TxPipeline()
+		for _, key := range keys {
+			transaction.RestoreReplace(ctx, key, time.Hour, client.Dump(ctx, key).Val())
+		}
+
+		return func() {
+			_, err := transaction.Exec(ctx)
+			if err != nil {
+				s.t.Fatal(err)
+			}
+		}
+	}
+
+	s.t.Fatalf("no key holds the update of %s", r)
+
+	return nil
+}
+
+func (s *scenario) endSubscriptions() {
 	for _, primary := range s.primaries {
 		s.command(primary, "CLIENT", "KILL", "TYPE", "pubsub")
 	}
@@ -215,7 +295,7 @@ func (s *scenario) delayRecovery() {
 
 	for _, r := range latest(s.resources, 2*activeResources) {
 		if s.random.IntN(3) > 0 {
-			s.publish(r, 0, 0)
+			s.change(r, 0)
 		}
 	}
 
@@ -238,7 +318,7 @@ func (s *scenario) slowDown(pages []*page) (resume func()) {
 
 // floodSlowReaders sends more than a connection may queue, and takes further steps while those pages are behind.
 func (s *scenario) floodSlowReaders() {
-	var slow []*page
+	slow := slices.Clone(latest(s.visitors, activeVisitors-1))
 	for _, user := range latest(s.users, activeUsers-1) {
 		slow = append(slow, s.pagesOf(user)...)
 	}
@@ -246,10 +326,13 @@ func (s *scenario) floodSlowReaders() {
 	resume := s.slowDown(slow)
 	defer resume()
 
+	flooded := latest(s.resources, 3)
+	order := s.random.Perm(len(flooded))
+
 	for range 18 {
-		for _, r := range latest(s.resources, 3) {
-			s.publish(r, 0, largeMessage)
-		}
+		s.publish(flooded[order[0]], 0, largeMessage)
+		s.extend(flooded[order[1]], largeMessage)
+		s.change(flooded[order[2]], largeMessage)
 	}
 
 	s.awaitUpdates()

@@ -16,7 +16,7 @@ func (m *model) checkFrames(p *page) {
 		switch {
 		case f.Denied:
 			problem = m.judgeDenied(p, f)
-		case m.accessOf(p.user, f.resource).forbids(f.watchedSince, f.at):
+		case m.forbids(p.user, f.resource, f.watchedSince, f.at):
 			problem = "the user has had no grant since the watch began"
 		case f.Type == "viewers":
 			problem = m.judgeViewers(p, f)
@@ -40,7 +40,11 @@ func (m *model) judgeDenied(p *page, f frame) string {
 		return "the user has a grant"
 	}
 
-	if d == nil || f.at.Sub(d.began) > refusalPeriod-time.Second {
+	if f.isPublic() && !f.fromOldNode {
+		return "nobody is denied a public resource"
+	}
+
+	if d == nil || p.user == visitor || f.at.Sub(d.began) > refusalPeriod-time.Second {
 		return ""
 	}
 
@@ -53,28 +57,31 @@ func (m *model) judgeDenied(p *page, f frame) string {
 }
 
 func (m *model) judgeUpdate(p *page, f frame) string {
-	if f.Seq == 0 && f.Message == nil {
-		return "" // this proves nothing, so the client reports it as missed
-	}
-
-	if f.ExpiresIn > 0 && f.Seq < m.storedBefore(f.resource, f.watchedSince) {
-		return "a newer update was stored before the watch began"
-	}
-
-	if f.Message == nil {
-		if f.Seq != f.had && !f.named {
-			return fmt.Sprintf("the message is missing, but the page had seq %d", f.had)
-		}
-
-		return ""
-	}
-
-	u := m.updates[f.Message.Update]
+	messages := f.messages()
+	newest := max(f.Seq, f.Last)
+	continues := f.Append != nil && !f.Reset
 
 	switch {
-	case u.resource != f.resource || u.stale || u.seq != f.Seq || u.padding != len(f.Message.Padding):
+	case p.user == visitor && f.ExpiresIn > 0 && time.Duration(f.ExpiresIn)*time.Millisecond < 23*time.Hour:
+		return "without a grant, expiresIn is a day"
+	case f.Seq == 0 && messages == nil:
+		return "" // this proves nothing, so the client reports it as missed
+	case f.ExpiresIn > 0 && !continues && newest < m.storedBefore(f.resource, f.watchedSince):
+		return "a newer update was stored before the watch began"
+	case messages == nil:
+		return m.judgeEmptyAnswer(f)
+	}
+
+	u := m.updates[messages[0].Update]
+
+	switch {
+	case u.resource != f.resource || u.stale || u.seq != f.Seq:
 		return fmt.Sprintf("that message went to %s, and got seq %d and stale=%t", u.resource, u.seq, u.stale)
-	case m.accessOf(p.user, f.resource).forbids(u.began, f.at):
+	case !slices.Equal(messages, u.messages()) || len(f.Append) != u.appended:
+		return fmt.Sprintf("the messages are not those of update %d, which appended %d", u.index, u.appended)
+	case f.fromOldNode && u.appended > 0:
+		return "an old node must not show an append"
+	case m.forbids(p.user, f.resource, u.began, f.at):
 		return "it was published after a denial had returned"
 	case f.unwanted && u.began.After(p.settled):
 		return "the page does not watch that"
@@ -82,8 +89,47 @@ func (m *model) judgeUpdate(p *page, f frame) string {
 		return fmt.Sprintf("missed is false, but the page has skipped seq %d", u.prev)
 	case f.Prev != u.prev:
 		return fmt.Sprintf("the seq before it is %d", u.prev)
-	case f.Seq < f.had && !m.takenBack[revision{f.resource, f.had}]:
+	case newest < f.had && !m.takenBack[revision{f.resource, f.had}]:
 		return fmt.Sprintf("the page already had the newer seq %d", f.had)
+	case f.Reset:
+		return m.judgeReset(f, u)
+	case continues && f.Prev == 0:
+		return "the first frame of a list needs reset"
+	case continues && f.Prev != f.had && !f.leftover:
+		return fmt.Sprintf("it skips or repeats an append, because the page had seq %d", f.had)
+	}
+
+	return ""
+}
+
+// judgeEmptyAnswer judges a frame that has a seq but no message, which says that the page is up to date.
+func (m *model) judgeEmptyAnswer(f frame) string {
+	if f.Seq == f.had || f.named || f.leftover {
+		return ""
+	}
+
+	return fmt.Sprintf("the message is missing, but the page had seq %d", f.had)
+}
+
+// judgeReset judges the first frame of a whole list, which carries the update first.
+func (m *model) judgeReset(f frame, first *update) string {
+	last := m.stored[revision{f.resource, f.Last}]
+	if last == nil {
+		return "no update has the seq in last"
+	}
+
+	stored := last.list
+	isAnswerToAll := f.askedForAll && f.ExpiresIn > 0
+
+	switch {
+	case !stored.hasAppends():
+		return "a lone plain update needs no reset"
+	case stored.kept()[0] != first:
+		return fmt.Sprintf("the list began with seq %d at that time", stored.kept()[0].seq)
+	case f.Trimmed != stored.isTrimmed():
+		return fmt.Sprintf("trimmed must be %t", stored.isTrimmed())
+	case stored.continues(f.had) && !isAnswerToAll:
+		return fmt.Sprintf("the list has all that follows the page's seq %d", f.had)
 	}
 
 	return ""
@@ -124,15 +170,20 @@ func (m *model) judgeViewers(p *page, f frame) string {
 func (m *model) unmet(p *page, final bool) (list []string) {
 	for r, w := range p.watches {
 		a := m.accessOf(p.user, r)
+		stored := m.lists[r]
 
 		switch {
 		case a.expiring && !final, w.denied:
-		case a.expiring || !a.allowed:
+		case a.expiring || !m.mayWatch(p, r):
 			list = append(list, fmt.Sprintf("%s was not told that %s is denied", p, r))
 		case !w.answered:
 			list = append(list, fmt.Sprintf("%s has no answer to its watch of %s", p, r))
-		case w.seq != m.newest[r]:
-			list = append(list, fmt.Sprintf("%s has seq %d of %s, but the newest is %d", p, w.seq, r, m.newest[r]))
+		case m.expiring[r] && !final:
+		case p.connection.old && (stored.hasAppends() || m.expiring[r]): // its node does not hear of appends
+		case w.seq != stored.newest():
+			list = append(list, fmt.Sprintf("%s has seq %d of %s, but the newest is %d", p, w.seq, r, stored.newest()))
+		case !stored.isShownBy(w.list):
+			list = append(list, fmt.Sprintf("%s shows %v of %s, want %s", p, w.list, r, stored.state()))
 		}
 	}
 
@@ -147,6 +198,11 @@ func (m *model) unmet(p *page, final bool) (list []string) {
 	}
 
 	return list
+}
+
+// mayWatch reports whether a page has access at present. An old node knows no public resources.
+func (m *model) mayWatch(p *page, r resource) bool {
+	return m.accessOf(p.user, r).allowed || (r.isPublic() && !p.connection.old)
 }
 
 // viewers returns the sorted users who must be listed for each resource in the end.

@@ -1,9 +1,10 @@
 // Package live plays seeded scenarios of live resources against three gateway processes, and judges what pages receive by
 // the promises of the manual. It knows the gateway only through HTTP, streams and Redis's connections.
 //
-// A scenario (scenario_test.go) is a series of rounds. Each round mixes updates, grants, denials and watches with one
-// fault. Then the fault ends, and every page must reach the right state without the help of a further update. A seed
-// fixes the choice of steps, but not their timing, so a failure may take several runs to repeat.
+// A scenario (scenario_test.go) is a series of rounds. Each round mixes updates, appends, grants, denials and watches
+// with one fault. Then the fault ends, and every page of a user or a visitor must reach the right state without the help
+// of a further update. A seed fixes the choice of steps, but not their timing, so a failure may take several runs to
+// repeat.
 //
 //	go test ./tests/live -live.seeds=100 -run 'Seeds/seed_17_'
 package live
@@ -181,10 +182,13 @@ func (d *deployment) settingsOf(node int) []string {
 }
 
 func (d *deployment) startNode(node int) {
-	d.nodes[node].Store(gatewaytest.Start(d.t, d.settingsOf(node)...))
+	settings := append(d.settingsOf(node), "HERALD_LIVE_PUBLIC=lot:*,status") // the last release would reject it
+
+	d.nodes[node].Store(gatewaytest.Start(d.t, settings...))
 }
 
-// isOld reports whether a node runs the last release, which knows no noWorkspace, and takes a missing viewers for false.
+// isOld reports whether a node runs the last release, which knows no appends, visitors or noWorkspace, and takes a
+// missing viewers for false.
 func (d *deployment) isOld(node int) bool { return d.node(node) == d.old }
 
 func (d *deployment) node(node int) *gatewaytest.Gateway { return d.nodes[node].Load() }

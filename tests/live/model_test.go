@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"herald/internal/testing/gatewaytest"
 )
 
-// refusalPeriod is how long a denial refuses new grants.
-const refusalPeriod = 10 * time.Second
+const (
+	refusalPeriod = 10 * time.Second // how long a denial refuses new grants
+	idPeriod      = time.Minute      // how long the IDs of appends must outlast a plain update
+)
 
 type resource struct {
 	About     string `json:"about"`
@@ -20,21 +23,35 @@ type resource struct {
 
 func (r resource) String() string { return r.Workspace + "/" + r.About }
 
+// isPublic follows the nodes' HERALD_LIVE_PUBLIC.
+func (r resource) isPublic() bool {
+	return r.Workspace == "" && (r.About == "status" || strings.HasPrefix(r.About, "lot:"))
+}
+
 // call is the time from sending a request to its response. Its effect lies somewhere in between.
 type call struct{ began, ended time.Time }
 
-// update is a POST /live. Its message names its index in model.updates.
+// update is a POST /live. Its messages name its index in model.updates.
 type update struct {
 	call
 	resource
 
-	padding int
-	version int64 // 0 for none
-	epoch   int   // the number of times that the resource had been deleted
+	appended int    // the number of messages in an append; 0 for a plain update
+	id       string // of an append
+	padding  int    // of the first message
+	version  int64  // 0 for none
+	ttl      int    // in seconds; 0 for none
+
+	index int
+	bytes int // of the JSON in message or append
+	epoch int // the number of times that the resource had been deleted, or had expired
 
 	seq   int64
-	stale bool
-	prev  int64 // set by checkUpdates
+	stale bool // the response said stale or duplicate
+
+	// checkUpdates sets these.
+	prev int64
+	list list // with this update as its end
 }
 
 // revision names a stored update.
@@ -46,6 +63,7 @@ type revision struct {
 
 type message struct {
 	Update  int    `json:"update"`
+	Part    int    `json:"part,omitempty"` // its position in an append
 	Padding string `json:"padding,omitempty"`
 }
 
@@ -86,7 +104,9 @@ type model struct {
 	updates       []*update
 	takenBack     map[revision]bool // Redis has lost them
 	epochs        map[resource]int
-	newest        map[resource]int64 // set by checkUpdates
+	expiring      map[resource]bool    // their ttl is so short that it may have ended
+	stored        map[revision]*update // set by checkUpdates
+	lists         map[resource]list    // set by checkUpdates
 	access        map[accessKey]*access
 	denials       []*denial
 	notifications map[string][]int64 // by user
@@ -115,6 +135,11 @@ func (m *model) accessOf(user string, r resource) *access {
 	}
 
 	return m.access[key]
+}
+
+// forbids reports whether the user could not watch a resource during the whole of a period.
+func (m *model) forbids(user string, r resource, from, to time.Time) bool {
+	return !r.isPublic() && m.accessOf(user, r).forbids(from, to)
 }
 
 // lastDenial returns nil if the user has never been denied the resource.
@@ -193,9 +218,9 @@ func (m *model) checkUpdates() {
 
 		last := m.checkOrder(updates)
 
-		m.newest[r] = 0
+		m.lists[r] = list{}
 		if last.epoch == m.epochs[r] {
-			m.newest[r] = last.seq
+			m.lists[r] = last.list
 		}
 	}
 }
@@ -212,20 +237,24 @@ func rank(u *update) int {
 func (m *model) checkOrder(updates []*update) *update {
 	stored := &update{}
 	version := int64(0)
+	ids := map[string]*update{}
 
 	for _, u := range updates {
 		if u.epoch != stored.epoch {
 			stored = &update{epoch: u.epoch}
 			version = 0
+			clear(ids)
 		}
 
-		if wantStale := u.version != 0 && u.version <= version; u.stale != wantStale {
+		if u.appended > 0 {
+			m.checkDuplicate(u, ids[u.id], stored.list)
+		} else if wantStale := u.version != 0 && u.version <= version; u.stale != wantStale {
 			m.violate("%s had version %d, and an update with version %d got stale=%t", u.resource, version, u.version, u.stale)
 		}
 
 		if u.stale {
 			if u.seq != stored.seq {
-				m.violate("a stale update of %s got seq %d, but %d was stored", u.resource, u.seq, stored.seq)
+				m.violate("a stale update or a duplicate of %s got seq %d, but %d was stored", u.resource, u.seq, stored.seq)
 			}
 
 			continue
@@ -236,11 +265,30 @@ func (m *model) checkOrder(updates []*update) *update {
 		}
 
 		u.prev = stored.seq
+		u.list = stored.list.with(u)
+		m.stored[revision{u.resource, u.seq}] = u
+
 		stored = u
 		version = cmp.Or(u.version, version)
+
+		if u.id != "" {
+			ids[u.id] = u
+		}
 	}
 
 	return stored
+}
+
+// checkDuplicate checks whether an append was rightly taken for a retry. original is the stored append with the same ID,
+// or nil.
+func (m *model) checkDuplicate(u, original *update, current list) {
+	if original != nil && !slices.Contains(current.history, original) && u.ended.Sub(original.began) > idPeriod-time.Second {
+		return
+	}
+
+	if u.stale != (original != nil) {
+		m.violate("append %d to %s has the ID %q, and got duplicate=%t", u.index, u.resource, u.id, u.stale)
+	}
 }
 
 // storedBefore returns the highest seq that the resource is known to have had at a time.

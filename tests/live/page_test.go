@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,6 +22,13 @@ type frame struct {
 	Features  []string
 	Seq, Prev int64
 	Message   *message
+	Append    []message
+	Reset     bool
+	Last      int64
+	Trimmed   bool
+	Visitor   bool
+	UserID    string
+	Ticket    string
 	ExpiresIn int64
 	Denied    bool
 	RetryIn   int64
@@ -33,6 +41,9 @@ type frame struct {
 	watchedSince time.Time // when this connection first asked for the resource
 	had          int64     // the page's seq
 	named        bool      // a watch on this connection had the frame's seq
+	askedForAll  bool      // a watch on this connection had no seq
+	leftover     bool      // the page has no seq, and the frame may belong to a watch that it has ended
+	fromOldNode  bool
 	hadViewers   []string
 	unwanted     bool // the page has not watched the resource since the last round
 	tooOften     bool
@@ -46,6 +57,7 @@ const clock = "04:05.000"
 type watch struct {
 	answered, denied bool
 	seq              int64
+	list             []messageID
 	viewers          []string
 	digest           json.Number
 }
@@ -60,6 +72,9 @@ type watchRequest struct {
 	Viewers  json.Number `json:"viewers,omitempty"`
 }
 
+// visitor is the user of a visitor's page.
+const visitor = ""
+
 // page is a client that follows the protocol, and reconnects by itself. The model's mutex guards its state, and must
 // be held to call the methods in this file.
 type page struct {
@@ -67,6 +82,7 @@ type page struct {
 	deployment      *deployment
 	number          int
 	user, transport string
+	tokenUser       string // whose token it sends; a visitor's must be ignored
 	stop            func() // closes the page for good; call it without the mutex
 
 	node       int // of the next connection
@@ -89,6 +105,7 @@ type page struct {
 type connection struct {
 	cancel context.CancelFunc
 
+	old        bool // its node runs the last release
 	greeted    bool
 	hadViewers bool
 	bye        int
@@ -97,11 +114,13 @@ type connection struct {
 
 	watchedSince map[resource]time.Time
 	named        map[int64]bool
+	askedForAll  map[resource]bool
+	unwatched    map[resource]bool
 	viewerFrames map[resource]int // less one for each watch, which may be answered at once
 }
 
 func (p *page) String() string {
-	return fmt.Sprintf("page %d (%s, %s, node %d)", p.number, p.user, p.transport, p.node)
+	return fmt.Sprintf("page %d (%s, %s, node %d)", p.number, cmp.Or(p.user, "a visitor"), p.transport, p.node)
 }
 
 // watch starts to watch a resource, or checks the grant again.
@@ -134,6 +153,7 @@ func (p *page) unwatch(r resource) {
 	if p.transport != "ws" {
 		p.reconnect(p.node)
 	} else if p.connection.greeted {
+		p.connection.unwatched[r] = true
 		p.connection.send(watchRequest{resource: r, Type: "unwatch"})
 	}
 }
@@ -196,6 +216,7 @@ func (c *connection) asks(r resource, seq int64) {
 	}
 
 	c.named[seq] = true
+	c.askedForAll[r] = c.askedForAll[r] || seq == 0
 	c.viewerFrames[r]--
 }
 
@@ -211,6 +232,10 @@ func (p *page) take(text []byte) {
 	if err != nil {
 		p.model.violate("%s got %s: %v", p, f, err)
 		return
+	}
+
+	if p.user == visitor && !slices.Contains([]string{"hello", "live", "ping", "pong", "bye"}, f.Type) {
+		p.model.violate("%s got %s, which is only for users", p, f)
 	}
 
 	switch f.Type {
@@ -234,6 +259,14 @@ func (p *page) take(text []byte) {
 func (p *page) takeHello(f frame) {
 	if !slices.Contains(f.Features, "live") {
 		p.model.violate("%s got %s, without the feature live", p, f)
+	}
+
+	if !p.connection.old && !slices.Contains(f.Features, "live.append") {
+		p.model.violate("%s got %s, without the feature live.append", p, f)
+	}
+
+	if f.Visitor != (p.user == visitor) || f.UserID != p.user || (f.Visitor && f.Ticket != "") {
+		p.model.violate("%s got %s, which is for somebody else", p, f)
 	}
 
 	p.connection.greeted = true
@@ -262,6 +295,9 @@ func (p *page) takeLive(f frame) {
 	}
 
 	f.had = w.seq
+	f.askedForAll = c.askedForAll[f.resource]
+	f.leftover = w.seq == 0 && c.unwatched[f.resource]
+	f.fromOldNode = c.old
 	f.named = c.named[f.Seq]
 	f.hadViewers = w.viewers
 
@@ -276,9 +312,31 @@ func (p *page) takeLive(f frame) {
 		w.digest = f.Digest
 	default:
 		p.updates++
-		w.seq = f.Seq
+		w.show(f)
 		w.answered = w.answered || f.ExpiresIn > 0
 	}
 
 	p.received = append(p.received, f)
+}
+
+// show applies a live frame to the page's list. Unlike the browser client, it starts over at every reset, so that nothing
+// which it already has can make up for a wrong one.
+func (w *watch) show(f frame) {
+	switch {
+	case f.Seq == 0 || f.Reset || f.Message != nil:
+		w.list = nil
+	case f.Append == nil || f.leftover:
+		return
+	}
+
+	w.seq = f.Seq
+	w.list = append(w.list, idsOf(f.messages())...)
+}
+
+func (f frame) messages() []message {
+	if f.Message != nil {
+		return append([]message{*f.Message}, f.Append...)
+	}
+
+	return f.Append
 }

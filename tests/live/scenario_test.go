@@ -31,20 +31,26 @@ type scenario struct {
 	users     []string   // the latest ones take part in random steps
 	resources []resource // the latest ones take part in random steps
 	versions  map[resource]int64
+	lastIDs   map[resource]string // of the latest append that had one
 	denyNext  []denialKind
+
+	visitors   []*page // the latest ones take part in random steps
+	logReaders []*page // they watch longLog
+	prolonged  bool    // prolongedList got its long ttl in time
 
 	faulty   int // the node that this round's fault strikes
 	unusable int // the node that cannot serve the backend, or -1
 }
 
 func newScenario(d *deployment, seed int) *scenario {
-	s := &scenario{deployment: d, random: newRandom(seed), versions: map[resource]int64{}, unusable: -1}
+	s := &scenario{deployment: d, random: newRandom(seed), versions: map[resource]int64{}, lastIDs: map[resource]string{}, unusable: -1}
 	s.publishing.SetLimit(8)
 
 	s.model = &model{
-		epochs: map[resource]int{}, newest: map[resource]int64{}, access: map[accessKey]*access{},
+		epochs: map[resource]int{}, access: map[accessKey]*access{},
 		notifications: map[string][]int64{}, erased: map[string]bool{}, steadyViewers: map[accessKey]bool{},
 		killed: map[*gatewaytest.Gateway]bool{}, takenBack: map[revision]bool{},
+		expiring: map[resource]bool{}, stored: map[revision]*update{}, lists: map[resource]list{},
 	}
 
 	return s
@@ -65,6 +71,8 @@ func (s *scenario) play() {
 		s.addResource()
 	}
 
+	s.startLongLog()
+	s.startShortLists()
 	s.startShortGrants()
 	ghost := s.startLobby(victim)
 	s.settle(false)
@@ -86,14 +94,31 @@ func (s *scenario) play() {
 	}
 
 	s.round("an update that is taken back", s.takeBack)
+	s.round("appends that are taken back", s.takeBackAppends)
+	s.round("slow readers of a list that is trimmed", s.outrunLogReaders)
 	s.round("slow readers of 50 resources", s.floodWidePages)
 	s.settle(true)
 
 	// By now many denials no longer refuse grants.
-	s.round("the return of denied users", func() {})
+	s.round("the return of denied users, and of expired lists", s.reviveLists)
 	s.settle(true)
 
-	s.t.Logf("%d updates, %d denials, %d pages, %d resources", len(s.updates), len(s.denials), len(s.pages), len(s.resources))
+	s.logTotals()
+}
+
+func (s *scenario) logTotals() {
+	var appends, duplicates int
+
+	for _, u := range s.updates {
+		if u.appended > 0 && u.stale {
+			duplicates++
+		} else if u.appended > 0 {
+			appends++
+		}
+	}
+
+	s.t.Logf("%d updates, %d appends, %d duplicates, %d denials, %d pages (%d of visitors), %d resources",
+		len(s.updates)-appends-duplicates, appends, duplicates, len(s.denials), len(s.pages), len(s.pagesOf(visitor)), len(s.resources))
 }
 
 func (s *scenario) close() {
@@ -123,7 +148,7 @@ func (s *scenario) round(name string, play func()) {
 }
 
 // settle waits until every page has what it must have, and judges all that has happened. The final time, that includes
-// what takes many seconds: viewers who leave, and grants that expire.
+// what takes many seconds: viewers who leave, and grants and lists that expire.
 func (s *scenario) settle(final bool) {
 	s.t.Helper()
 	s.awaitUpdates()
@@ -151,7 +176,7 @@ func (s *scenario) settle(final bool) {
 
 	resources := latest(s.resources, activeResources)
 	if final {
-		resources = s.resources
+		resources = slices.Concat(s.resources, []resource{longLog, shortList})
 	}
 
 	for _, r := range resources {
@@ -205,13 +230,13 @@ func (s *scenario) awaitUnlocked(unmet func() []string) {
 	}
 }
 
-// open returns a new page, which connects in the background.
+// open returns a new page, which connects in the background. A visitor's page sends the token of the newest user.
 func (s *scenario) open(user, transport string, node int) *page {
 	ctx, cancel := context.WithCancel(context.Background())
 
 	p := &page{
 		model: s.model, deployment: s.deployment, number: len(s.pages), user: user, transport: transport, node: node,
-		connection: &connection{cancel: func() {}}, reading: make(chan struct{}),
+		tokenUser: cmp.Or(user, s.users[len(s.users)-1]), connection: &connection{cancel: func() {}}, reading: make(chan struct{}),
 		watches: map[resource]*watch{}, wanted: map[resource]bool{}, notifications: map[int64]bool{},
 	}
 	close(p.reading)

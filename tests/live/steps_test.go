@@ -9,6 +9,7 @@ import (
 
 const (
 	activeUsers     = 4
+	activeVisitors  = 4
 	activeResources = 5
 	maxWatches      = 50
 	largeMessage    = 16000
@@ -27,24 +28,32 @@ func (s *scenario) mix() {
 		p := pick(s, s.pagesOf(user))
 		r := pick(s, latest(s.resources, activeResources))
 
-		switch n := s.random.IntN(20); {
-		case n < 5:
-			s.publish(r, 0, pick(s, []int{0, 0, 0, 2000}))
-		case n < 8:
+		if s.random.IntN(5) == 0 {
+			p = pick(s, latest(s.visitors, activeVisitors))
+		}
+
+		switch n := s.random.IntN(24); {
+		case n < 4:
+			s.change(r, pick(s, []int{0, 0, 0, 2000}))
+		case n < 7:
 			s.raceWorkers(r)
-		case n < 12:
+		case n < 11:
 			s.watch(p, r)
-			s.publish(r, 0, 0)
-		case n < 14:
+			s.change(r, 0)
+		case n < 13:
 			s.unwatch(p)
-		case n < 16:
+		case n < 15:
 			s.renew(user, r)
-		case n < 17:
+		case n < 16:
 			s.reload(p, s.random.IntN(nodeCount))
-		case n < 18:
+		case n < 17:
 			s.addResource()
-		default:
+		case n < 19:
 			s.notify(user)
+		case n < 22:
+			s.raceWriters(r, p)
+		default:
+			s.advanceLongLog()
 		}
 	}
 }
@@ -61,27 +70,45 @@ func (s *scenario) addUser() {
 	for _, r := range latest(s.resources, activeResources) {
 		s.admit(user, r)
 	}
+
+	s.addVisitor()
+}
+
+// addVisitor adds a visitor who asks for private resources too. The visitors take turns with the transports.
+func (s *scenario) addVisitor() {
+	p := s.open(visitor, transports[len(s.visitors)%len(transports)], s.random.IntN(nodeCount))
+	s.visitors = append(s.visitors, p)
+
+	for _, r := range latest(s.resources, activeResources) {
+		s.watch(p, r)
+	}
 }
 
 // addResource adds a resource, whose first updates race with its first watches. Three resources share each name, and
-// differ only in their workspace.
+// differ only in their workspace. Every other name is public, but only without a workspace.
 func (s *scenario) addResource() {
 	n := len(s.resources)
-	r := resource{About: fmt.Sprint("ticket:", n/3), Workspace: []string{"acme", "", "beta"}[n%3]}
+	prefix := []string{"lot:", "ticket:"}[n/3%2]
+	r := resource{About: fmt.Sprint(prefix, n/3), Workspace: []string{"acme", "", "beta"}[n%3]}
 	s.resources = append(s.resources, r)
 
 	for _, user := range latest(s.users, activeUsers) {
 		s.admit(user, r)
 
 		if s.random.IntN(2) == 0 {
-			s.publish(r, 0, 0)
+			s.change(r, 0)
 		}
+	}
+
+	for _, p := range latest(s.visitors, activeVisitors) {
+		s.watch(p, r)
 	}
 }
 
 // admit usually grants a resource that is new to the user, and lets most of their pages watch it in any case.
 func (s *scenario) admit(user string, r resource) {
-	if s.random.IntN(6) > 0 {
+	needsNoGrant := r.isPublic() && s.random.IntN(2) == 0
+	if s.random.IntN(6) > 0 && !needsNoGrant {
 		s.grant(r, s.random.IntN(3) > 0, 0, user)
 	}
 
@@ -106,7 +133,10 @@ func (s *scenario) watch(p *page, r resource) {
 }
 
 func (s *scenario) expectsDenial(p *page, r resource) bool {
-	return p.watches[r] != nil && !p.watches[r].denied && !s.accessOf(p.user, r).allowed
+	// A user's page may move to an old node, which knows no public resources.
+	needsNoGrant := r.isPublic() && (p.user == visitor || !s.isOld(0))
+
+	return p.watches[r] != nil && !p.watches[r].denied && !s.accessOf(p.user, r).allowed && !needsNoGrant
 }
 
 func (s *scenario) unwatch(p *page) {
@@ -140,6 +170,26 @@ func (s *scenario) raceWorkers(r resource) {
 		}
 
 		s.publish(r, version, 0)
+	}
+}
+
+// raceWriters sends appends and retries through several nodes at once. Meanwhile a page may watch again or reconnect, and
+// a plain update may replace the list.
+func (s *scenario) raceWriters(r resource, p *page) {
+	for range 6 {
+		switch n := s.random.IntN(12); {
+		case n < 6:
+			s.extend(r, 0)
+		case n < 9:
+			s.retry(r)
+		case n < 10:
+			s.publish(r, 0, 0)
+			s.retry(r)
+		case n < 11:
+			s.watch(p, r)
+		default:
+			s.reload(p, s.random.IntN(nodeCount))
+		}
 	}
 }
 
@@ -188,7 +238,7 @@ func (s *scenario) readmit() {
 		}
 
 		if s.random.IntN(3) > 0 {
-			s.publish(r, 0, 0)
+			s.change(r, 0)
 		}
 	}
 }
@@ -257,9 +307,13 @@ func (s *scenario) withdraw(kind denialKind) {
 
 // probe tries each way in which a denial could leak or be undone.
 func (s *scenario) probe(d *denial, kind denialKind, user string, r, raced resource) {
+	if s.random.IntN(2) == 0 { // only a deletion makes the resource forget its IDs
+		s.retry(r)
+	}
+
 	for _, other := range append(slices.Clone(latest(s.resources, activeResources)), raced) {
 		if d.covers(user, other) && (kind != byDeletion || s.random.IntN(2) == 0) {
-			s.publish(other, 0, 0)
+			s.change(other, 0)
 		}
 	}
 
@@ -267,6 +321,8 @@ func (s *scenario) probe(d *denial, kind denialKind, user string, r, raced resou
 	s.grant(resource{About: fmt.Sprint("late:", len(s.denials)), Workspace: r.Workspace}, false, 0, user)
 
 	s.watch(pick(s, s.pagesOf(user)), raced)
+
+	s.watch(pick(s, latest(s.visitors, activeVisitors)), r)
 
 	// Another user's watch makes the node read the newest update, which it must not pass on to the denied user.
 	for _, p := range s.pagesOf(pick(s, latest(s.users, activeUsers))) {

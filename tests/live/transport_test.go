@@ -26,6 +26,9 @@ const (
 	overloaded = 4103
 )
 
+// maxPollBytes is the promised "about 256 KiB" of a poll's live frames, with room for one more request.
+const maxPollBytes = (256 + 64) << 10
+
 // browser has a small receive buffer, so that the gateway soon notices a slow reader.
 var browser = &http.Client{Transport: &http.Transport{
 	DisableKeepAlives: true,
@@ -53,6 +56,7 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 	c := &connection{
 		cancel: cancel, wake: make(chan struct{}, 1),
 		watchedSince: map[resource]time.Time{}, named: map[int64]bool{}, viewerFrames: map[resource]int{},
+		askedForAll: map[resource]bool{}, unwatched: map[resource]bool{},
 	}
 
 	var gateway *gatewaytest.Gateway
@@ -63,8 +67,17 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 		p.connection = c
 		p.awaitsPong = false
 
+		if p.user == visitor && p.deployment.isOld(p.node) {
+			p.node = (p.node + 1) % nodeCount
+		}
+
 		gateway = p.deployment.node(p.node)
-		address = fmt.Sprintf("%s/%s?since=%d&token=%s", gateway.URL, p.transport, p.since, url.QueryEscape(gatewaytest.UserToken(p.user)))
+		c.old = gateway == p.deployment.old
+		address = fmt.Sprintf("%s/%s?since=%d&token=%s", gateway.URL, p.transport, p.since, url.QueryEscape(gatewaytest.UserToken(p.tokenUser)))
+
+		if p.user == visitor {
+			address += "&visitor"
+		}
 
 		if p.transport != "ws" {
 			body, _ = json.Marshal(p.watchList())
@@ -91,7 +104,7 @@ func (p *page) connect(ctx context.Context) (failed bool) {
 	}
 
 	// The last release takes an erasure for a logout, which also ends tokens without iat.
-	tokenEnded := gateway == p.deployment.old && p.model.erased[p.user]
+	tokenEnded := c.old && p.model.erased[p.user]
 
 	expected := tokenEnded || p.model.killed[gateway] || c.bye == overloaded || (p.model.erased[p.user] && c.bye == loggedOut)
 	if !expected && (c.greeted || c.bye != 0 || errors.Is(err, errRejected)) {
@@ -135,6 +148,7 @@ func (p *page) readSocket(ctx context.Context, c *connection, address string) er
 	defer cancel()
 	defer conn.CloseNow()
 
+	conn.SetReadLimit(-1)
 	writing.Go(func() { p.writeSocket(ctx, c, conn) })
 
 	for {
@@ -218,9 +232,21 @@ func (p *page) readPoll(ctx context.Context, body io.Reader) error {
 		p.deliver(ctx, response.Hello)
 	}
 
+	liveBytes := 0
+
 	for _, text := range response.Frames {
 		p.deliver(ctx, text)
+
+		if bytes.HasPrefix(text, []byte(`{"type":"live"`)) {
+			liveBytes += len(text)
+		}
 	}
+
+	p.model.locked(func() {
+		if liveBytes > maxPollBytes && !p.connection.old {
+			p.model.violate("%s got %d bytes of live frames in one poll", p, liveBytes)
+		}
+	})
 
 	return nil
 }
