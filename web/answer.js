@@ -52,6 +52,8 @@ export default class Answer {
       this.#writing = this.#complete = false;
 
       for (const pane of this.panes) {
+        pane.clear('Connecting…');
+
         // A hidden tab must hear of the answer's end too, or its writer would go on.
         pane.watch(about, (update) => this.#show(pane, about, update), {background: true, renew: () => post('live/access', grant)});
       }

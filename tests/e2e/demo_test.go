@@ -140,8 +140,9 @@ func TestWorkspacesOfTheDemo(t *testing.T) {
 	p.do(click("faq a"), click("task-mute"))
 	p.await("the mute", textOf("task-mute")+` === "Unmute"`)
 	p.switchTo("app", "globex")
-	p.do(click("faq button"))
-	p.awaitBadges("2", "2", "2") // the card of the same name is not muted here
+	p.do(click("faq a"))
+	p.await("that the card of the same name is not muted here", textOf("task-mute")+` === "Mute"`)
+	p.do(click("task-close"))
 
 	// The registration that the scene shows works.
 	p.play("workspaces", 3)

@@ -70,7 +70,7 @@ func TestIntegrationPublicPriceOfTheDemo(t *testing.T) {
 	p.awaitPrice("$100.00")
 	eventually(t, "a visitor", func() bool { return g.Metric("herald_visitors") == 1 })
 
-	p.play("price", 0) // with a new connection
+	p.play("price", 0) // a second time, with a new connection
 	p.awaitPrice("$100.00")
 	p.do(click("live-action"))
 	p.awaitPrice("$105.00")

@@ -133,7 +133,7 @@ func TestMutingInTheInbox(t *testing.T) {
 // TestCardsOfTheDemo gets a comment on a card, opens the card, comments on it and mutes it.
 func TestCardsOfTheDemo(t *testing.T) {
 	t.Parallel()
-	g := gatewaytest.Start(t)
+	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
 	p := startBrowser(t, g).openFocused(g.URL + "/demo/as/alice/")
 	p.awaitState("alice", "open")
 	p.awaitState("bob", "open")
