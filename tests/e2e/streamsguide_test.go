@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -27,10 +30,35 @@ func guideSite(t *testing.T, page string) (*gatewaytest.Gateway, *http.ServeMux,
 	}
 
 	g, _ := node(t, settings...)
+	page = strings.ReplaceAll(page, "http://127.0.0.1:3000/events", proxyThatFailsOnce(t, g)+"/events")
 	page = strings.ReplaceAll(page, "http://127.0.0.1:3000", g.URL)
+	mux.Handle("/client/", http.StripPrefix("/client/", http.FileServer(http.Dir(todaysClient))))
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html>", page) })
 
 	return g, mux, site.URL
+}
+
+// proxyThatFailsOnce returns the URL of a proxy whose first GET finds the gateway down.
+func proxyThatFailsOnce(t *testing.T, g *gatewaytest.Gateway) string {
+	t.Helper()
+
+	target, _ := url.Parse(g.URL)
+	forward := httputil.NewSingleHostReverseProxy(target)
+
+	var failed atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet || failed.Swap(true) {
+			forward.ServeHTTP(w, r)
+			return
+		}
+
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+		w.WriteHeader(http.StatusBadGateway)
+		_, _ = fmt.Fprint(w, "<li>Bad gateway</li>")
+	}))
+	t.Cleanup(proxy.Close)
+
+	return proxy.URL
 }
 
 func TestIntegrationPagesOfTheVisitorsGuide(t *testing.T) {
@@ -39,14 +67,16 @@ func TestIntegrationPagesOfTheVisitorsGuide(t *testing.T) {
 	prices := blockAfterHeading(t, "docs/visitors.md", "## Show a list of prices", "html")
 	status := blockAfterHeading(t, "docs/visitors.md", "## Use htmx or a plain EventSource", "html")
 
-	g, mux, url := guideSite(t, prices+status)
+	g, mux, site := guideSite(t, prices+status)
 	mux.Handle("/htmx/", http.StripPrefix("/htmx/", http.FileServer(http.Dir(tool(t, "node/node_modules/htmx.org/dist")))))
 
-	p := startBrowser(t, g).openFocused(url)
+	p := startBrowser(t, g).openFocused(site)
 	shows := func(want string) {
 		t.Helper()
 		p.await(want, fmt.Sprintf(`[...document.querySelectorAll("span, li")].map((e) => e.textContent).join() === %q`, want))
 	}
+
+	eventually(t, "both connections", func() bool { return g.Metric("herald_visitors") == 2 })
 
 	for _, step := range []struct{ body, shows string }{
 		{`{"about":"lot:2","message":{"price":50}}`, "100,50"},
@@ -59,7 +89,7 @@ func TestIntegrationPagesOfTheVisitorsGuide(t *testing.T) {
 		shows(step.shows)
 	}
 
-	p.do(chromedp.Navigate(url))
+	p.do(chromedp.Navigate(site))
 	shows("100,50,d,e")
 
 	responds(t, g.Backend("DELETE", "/live?about=status", ""), 200, "")
@@ -110,7 +140,7 @@ func TestIntegrationRecipesOfTheStreamsGuide(t *testing.T) {
 		}
 	}
 
-	g, mux, url := guideSite(t, fmt.Sprintf(streamsPage, gatewaytest.UserToken("ana"), pageCode))
+	g, mux, site := guideSite(t, fmt.Sprintf(streamsPage, gatewaytest.UserToken("ana"), pageCode))
 	grant := func(about string) {
 		responds(t, g.Backend("POST", "/live/access", fmt.Sprintf(`{"about":%q,"allow":["ana"],"viewers":true}`, about)), 200, "")
 	}
@@ -122,7 +152,7 @@ func TestIntegrationRecipesOfTheStreamsGuide(t *testing.T) {
 		_, _ = fmt.Fprintf(w, `["Name of %s"]`, r.FormValue("id"))
 	})
 
-	p := startBrowser(t, g).openFocused(url)
+	p := startBrowser(t, g).openFocused(site)
 	p.await("the viewer's name", textOf("viewers")+` === "Name of ana"`)
 	p.run(`new MutationObserver(() => { window.typed ||= typing.textContent; }).observe(typing, {childList: true})`)
 
@@ -146,7 +176,7 @@ func TestIntegrationRecipesOfTheStreamsGuide(t *testing.T) {
 	_, _ = fmt.Fprint(chunks, "Hello")
 	shows("Hello", true)
 
-	p.do(chromedp.Navigate(url))
+	p.do(chromedp.Navigate(site))
 	_, _ = fmt.Fprint(chunks, " <world>")
 	shows("Hello <world>", true)
 
