@@ -12,6 +12,8 @@
 //	framing_test.go      the length of a request, and smuggling
 //	frame_test.go        frames of WebSocket, and floods
 //	autobahn_test.go     the cases of the Autobahn|Testsuite
+//	live_test.go         updates, appends and grants of live resources
+//	visitor_test.go      visitors' URLs and frames, and raw event streams
 //	exhaustion_test.go   slow, endless and many connections
 //	cost_test.go         what attacks cost other users
 //	exposure_test.go     admin listener, proxies' headers, log, metrics, addresses that it must not call
@@ -60,6 +62,7 @@ var areas = map[string]area{
 	"exhaustion": testExhaustion, "limits": testLimits, "exposure": testExposure, "forwarded": testForwarded,
 	"forbidden addresses": testForbiddenAddresses, "secrets": testSecrets, "assaults": testAssaults,
 	"slow consumers": testSlowConsumers, "key rotation": testKeyRotation, "live resources": testLive,
+	"visitors' URLs": testVisitorURLs, "visitors' frames": testVisitorFrames, "raw events": testRawEvents,
 }
 
 func TestAttacks(t *testing.T) {

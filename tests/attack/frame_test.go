@@ -50,7 +50,7 @@ func testFrames(t *testing.T, g *target) {
 		{"read up to -1", frame(fin|txt, `{"type":"read","upTo":-1}`), "error open"},
 		{"watch without a resource", frame(fin|txt, `{"type":"watch"}`), "error open"},
 		{"watch of an object", frame(fin|txt, `{"type":"watch","about":{}}`), "error open"},
-		{"watch of a name that is too long", frame(fin|txt, `{"type":"watch","about":"`+strings.Repeat("x", 129)+`"}`), "error open"},
+		{"watch of a name that is too long", frame(fin|txt, `{"type":"watch","about":"`+strings.Repeat("x", 256)+`"}`), "error open"},
 		{"unwatch of what is not watched", many(10, `{"type":"unwatch","about":"a"}`), "open"},
 		{"4,000 levels", frame(fin|txt, strings.Repeat("[", 4000)), "error open"},
 		{"9 invalid frames", many(9, "x"), strings.Repeat("error ", 9) + "open"},

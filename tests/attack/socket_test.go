@@ -78,9 +78,14 @@ func connect(t testing.TB, g *target, userID string) *socket {
 
 func connectWith(t testing.TB, g *target, conn net.Conn, header ...string) *socket {
 	t.Helper()
+	return connectTo(t, g, conn, "/ws", header...)
+}
+
+func connectTo(t testing.TB, g *target, conn net.Conn, path string, header ...string) *socket {
+	t.Helper()
 	s := &socket{Conn: conn, br: bufio.NewReader(conn)}
 	_ = conn.SetDeadline(time.Now().Add(patience))
-	if _, err := io.WriteString(conn, g.upgrade("/ws", header...)); err != nil {
+	if _, err := io.WriteString(conn, g.upgrade(path, header...)); err != nil {
 		t.Fatal(err)
 	}
 	resp, err := http.ReadResponse(s.br, nil)

@@ -59,7 +59,7 @@ func newTarget(t *testing.T, settings ...string) *target {
 		"HERALD_REDIS_TIMEOUT=10s", // the machine may be busy
 		"HERALD_LOG_LEVEL=debug",   // whatever it may log
 		"HERALD_CONNECT_LIMIT=60/1h", "HERALD_USER_CONNECT_LIMIT=60/1h", "HERALD_TRUSTED_PROXIES=" + proxy,
-		"HERALD_JWT_BACKENDS=svc,robbed",
+		"HERALD_JWT_BACKENDS=svc,robbed", "HERALD_LIVE_PUBLIC=lot:*,status",
 		"HERALD_API_KEYS=backend:" + gatewaytest.Key + ",publisher:0123456789abcdef-publish:publish,viewer:0123456789abcdef-presence:presence",
 		"HERALD_JWT_KEYS=", "HERALD_JWT_KEYS_FILE=" + g.jwtKeys,
 	}, settings...)...)...)
