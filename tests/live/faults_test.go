@@ -143,6 +143,10 @@ func (s *scenario) loseDenials() {
 
 	for _, r := range tickets {
 		s.change(r, 0)
+
+		if s.isOld(node) { // it ignores appends, so only a plain update shows it what it has missed
+			s.publish(r, 0, 0)
+		}
 	}
 }
 

@@ -108,6 +108,11 @@ func (m *model) judgeEmptyAnswer(f frame) string {
 		return ""
 	}
 
+	u := m.stored[revision{f.resource, f.Seq}]
+	if f.fromOldNode && u != nil && u.appended > 0 { // it sees the seq of a list, but must not show an append
+		return ""
+	}
+
 	return fmt.Sprintf("the message is missing, but the page had seq %d", f.had)
 }
 

@@ -58,6 +58,7 @@ type watch struct {
 	answered, denied bool
 	seq              int64
 	list             []messageID
+	unseen           int64 // the seq of a list that an old node has named, but cannot show
 	viewers          []string
 	digest           json.Number
 }
@@ -194,12 +195,19 @@ func (p *page) watchList() map[string][]watchRequest {
 
 	for _, r := range p.active() {
 		w := p.watches[r]
-		p.connection.asks(r, w.seq)
+
+		// Without that seq, an old node would answer each poll at once.
+		seq := w.seq
+		if p.connection.old {
+			seq = cmp.Or(w.unseen, w.seq)
+		}
+
+		p.connection.asks(r, seq)
 
 		// Event streams may say "answered" too, so half of them do.
 		w.answered = w.answered && (p.transport == "poll" || p.number%2 == 0)
 
-		request := watchRequest{resource: r, Seq: w.seq, Answered: w.answered}
+		request := watchRequest{resource: r, Seq: seq, Answered: w.answered}
 		if w.answered {
 			request.Viewers = w.digest
 		}
@@ -325,10 +333,14 @@ func (w *watch) show(f frame) {
 	switch {
 	case f.Seq == 0 || f.Reset || f.Message != nil:
 		w.list = nil
+	case f.Append == nil && f.fromOldNode:
+		w.unseen = f.Seq
+		return
 	case f.Append == nil || f.leftover:
 		return
 	}
 
+	w.unseen = 0
 	w.seq = f.Seq
 	w.list = append(w.list, idsOf(f.messages())...)
 }
