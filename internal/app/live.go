@@ -46,6 +46,7 @@ func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
 
 	g.watches = watch.New(g.hub, g.live, watch.Options{
 		Admit:  func(userID string) bool { return g.server.AllowRequest(userID) },
+		Charge: func(userID string, n int) { g.server.ChargeRequests(userID, n) },
 		Lossy:  redisx.Clustered(g.shared),
 		Public: public,
 	})

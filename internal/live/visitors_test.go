@@ -15,6 +15,7 @@ import (
 	"herald/internal/testing/apptest"
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/redistest"
 )
 
 func TestWhatIsPublic(t *testing.T) {
@@ -284,5 +285,63 @@ func TestARawStreamHasOnlyTheText(t *testing.T) {
 	call(t, g, "DELETE", "/users/ana", "")
 	if !await.Within(time.Minute, func() bool { return strings.HasPrefix(page(), "event: bye") }) {
 		t.Error("the stream outlasts its user")
+	}
+}
+
+func TestAVisitorPaysForInventedNamesAndForLongLists(t *testing.T) {
+	t.Parallel()
+
+	for name, prefix := range map[string]string{"invented names": "lot:invented", "long lists": "lot:"} {
+		g := apptest.Start(t, public, "HERALD_USER_REQUEST_LIMIT=10/1h")
+
+		var entries []string
+		for i := range 10 {
+			for range 8 {
+				post(t, g, fmt.Sprint("lot:", i), fmt.Sprintf(`"append":["%060000d"]`, 0))
+			}
+			entries = append(entries, fmt.Sprintf(`{"about":"%s%d","answered":true,"seq":1}`, prefix, i))
+		}
+
+		request, _ := http.NewRequestWithContext(t.Context(), "POST", g.URL+"/events?visitor", strings.NewReader(`{"watch":[`+strings.Join(entries, ",")+`]}`))
+		request.Header.Set("Content-Type", "application/json")
+
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		frames := map[string]int{"invented names": 10, "long lists": 80}[name]
+		for lines := bufio.NewReader(response.Body); frames > 0 && err == nil; {
+			var line string
+
+			line, err = lines.ReadString('\n')
+			if line == "event: live\n" {
+				frames--
+			}
+		}
+		_ = response.Body.Close()
+
+		if got := g.Do("GET", "/poll?visitor&wait=0", ""); got.Status != http.StatusTooManyRequests {
+			t.Errorf("after %s: %d", name, got.Status)
+		}
+	}
+}
+
+func TestARawStreamOfAnEmptyResourceStaysSilentAfterALostSubscription(t *testing.T) {
+	t.Parallel()
+
+	server := redistest.StartAlone(t)
+	g := apptest.Start(t, "REDIS_URL="+server.URL(), public)
+
+	page := rawStream(t, g.URL+"/events?visitor&raw&watch=status", "")
+	witness := visit(t, g)
+	witness.watch("status")
+
+	server.Client().ClientKillByFilter(t.Context(), "TYPE", "pubsub")
+	witness.next("live")
+
+	seq := post(t, g, "status", `"append":["up"]`).Seq
+	if got, want := page()+" "+page(), fmt.Sprintf("event: replace|data:  id: %d|data: up", seq); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

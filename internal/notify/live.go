@@ -141,6 +141,8 @@ type Watch struct {
 	// An event stream or poll continues the watches of an earlier one with these fields.
 	Answered bool  // the client needs no frame unless something has changed
 	Viewers  int64 // the digest of the viewers that the client knows
+
+	Raw bool // the client gets only the text
 }
 
 // ParseWatches parses and validates the body of POST /events and POST /poll. Its errors are *FieldError.

@@ -235,7 +235,7 @@ func (s *Server) wishes(c *fiber.Ctx, userID string, over transportKind) (a stre
 		return a, &notify.FieldError{Field: "raw", Problem: "needs GET /events with exactly one watch"}
 	}
 
-	watch := notify.Watch{Thing: a.Watches[0].Thing, Seq: int64(a.Resume), Answered: true}
+	watch := notify.Watch{Thing: a.Watches[0].Thing, Seq: int64(a.Resume), Answered: true, Raw: true}
 
 	return stream.Admission{Raw: true, Watches: []notify.Watch{watch}}, nil
 }

@@ -13,6 +13,9 @@ const (
 // AllowRequest counts one request toward a user's request limit, or returns false if the user is over it.
 func (s *Server) AllowRequest(userID string) bool { return s.own.Allow(userID) }
 
+// ChargeRequests counts work that is already done toward that limit.
+func (s *Server) ChargeRequests(userID string, n int) { s.own.Charge(userID, n) }
+
 // chargeRead counts the work of reading items, which have so many bytes in all, for a user.
 func (s *Server) chargeRead(userID string, items, bytes int) {
 	s.own.Charge(userID, (items*itemWeight+bytes)/requestWeight)

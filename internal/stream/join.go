@@ -193,7 +193,7 @@ func (st *stream) End() {
 }
 
 // helloFeatures tells clients which optional fields an ack frame may have, and that they can watch live resources.
-var helloFeatures = []string{"ack.after", "ack.hidden", "live", "live.append"}
+var helloFeatures = append([]string{"ack.after", "ack.hidden"}, liveFeatures...)
 
 func (st *stream) helloFrame(state inbox.State, ticket string) []byte {
 	h := struct {

@@ -13,7 +13,9 @@ import (
 
 // This file serves the streams that have no notifications: those of visitors, and raw event streams.
 
-const visitorHello = `{"type":"hello","visitor":true,"connectionId":"%s","last":0,"read":0,"unread":0,"unseen":0,"ping":%d,"features":["live","live.append"]}`
+const visitorHello = `{"type":"hello","visitor":true,"connectionId":"%s","last":0,"read":0,"unread":0,"unseen":0,"ping":%d,"features":["%s"]}`
+
+var liveFeatures = []string{"live", "live.append"}
 
 // joinToWatch is join for such a stream. Its socket never goes live.
 func (st *stream) joinToWatch(a Admission, r receiver) {
@@ -22,7 +24,7 @@ func (st *stream) joinToWatch(a Admission, r receiver) {
 	}
 
 	if st.sock.IsVisitor() {
-		st.sock.Send("hello", fmt.Appendf(nil, visitorHello, random.Hex(12), st.s.o.Ping/time.Second))
+		st.sock.Send("hello", fmt.Appendf(nil, visitorHello, random.Hex(12), st.s.o.Ping/time.Second, strings.Join(liveFeatures, `","`)))
 	} else if st.s.Bus.Follow(st.s.ctx, a.UserID) != nil { // the node must hear of the user's logout
 		r.unavailable()
 		return

@@ -16,6 +16,8 @@ const (
 	blockBytes = 16 << 10             // of the entries that are sent together
 	turnPieces = 32                   // that a watch gets before the next one has its turn
 	minCatchUp = 2 * time.Millisecond // of each round
+
+	requestBytes = 256 << 10 // of catching up count as one request
 )
 
 // flush brings a watch up to date, if it is allowed and its socket has no backlog. One that lacks several entries waits
@@ -70,7 +72,7 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 	}
 
 	// If updates were lost, one may have come and expired.
-	if w.answer || w.seq != r.newest() || (w.seq == 0 && w.missed) {
+	if w.answer || w.seq != r.newest() || (w.seq == 0 && w.missed && !w.raw) {
 		if w.epoch != r.epoch {
 			d.suspend(w)
 			return false
@@ -83,6 +85,7 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 
 		w.seq, w.answer = seq, false
 		d.sent.Add(int64(len(piece.List)))
+		d.charge(w.client, sizeOf(piece))
 	}
 
 	w.missed = false
@@ -90,6 +93,15 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 	d.sendViewers(w)
 
 	return w.behind
+}
+
+// charge counts the bytes with which a client catches up toward its request limit.
+func (d *Dispatcher) charge(c *client, bytes int) {
+	c.unpaid += bytes
+	if c.unpaid >= requestBytes {
+		c.unpaid -= requestBytes
+		d.o.Charge(c.sock.UserID, 1)
+	}
 }
 
 // nextPiece returns the frames that follow a watch's position, and its position after them.

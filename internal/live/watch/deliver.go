@@ -15,6 +15,7 @@ const (
 	maxPieceBytes = 8 << 10 // of the updates that are offered to a socket together
 
 	// A poll gets no more frames once it has maxPollBytes, or minPollBytes while all open polls have maxPolledBytes.
+	// Users and visitors count separately.
 	maxPollBytes   = 256 << 10
 	minPollBytes   = 8 << 10
 	maxPolledBytes = 8 << 20
@@ -202,12 +203,19 @@ func (d *Dispatcher) countIfPolled(c *client, frames *hub.Frames) {
 		return
 	}
 
+	bytes, isVisitor := sizeOf(frames), c.sock.IsVisitor()
+	c.polled += bytes
+	d.polled[isVisitor] += bytes
+
+	c.stalled = c.polled >= maxPollBytes || (c.polled >= minPollBytes && d.polled[isVisitor] >= maxPolledBytes)
+}
+
+func sizeOf(frames *hub.Frames) (bytes int) {
 	for _, frame := range frames.List {
-		c.polled += len(frame.JSON)
-		d.polled += len(frame.JSON)
+		bytes += len(frame.JSON)
 	}
 
-	c.stalled = c.polled >= maxPollBytes || (c.polled >= minPollBytes && d.polled >= maxPolledBytes)
+	return bytes
 }
 
 // resume flushes the watches of a client whose backlog is gone. They take turns, so that a busy resource cannot keep the

@@ -37,6 +37,8 @@ type Store interface {
 type Options struct {
 	// Admit counts a watch toward its user's request limit, and returns false if it must wait.
 	Admit func(userID string) bool
+	// Charge counts work that is already done toward that limit.
+	Charge func(userID string, requests int)
 	// Lossy says that Redis can lose a message without telling any subscriber, as a Cluster can between its servers.
 	Lossy bool
 	// Public lists what visitors may watch.
@@ -66,7 +68,7 @@ type Dispatcher struct {
 	unread     []*resource            // the resources of pending that are not being read, oldest first
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
-	polled     int                        // bytes that the open polls have been sent
+	polled     map[bool]int               // bytes that the open polls have been sent, by whether they are visitors'
 	lagging    []*watch                   // those that wait for their turn to catch up
 	pieces     map[[2]*update]*hub.Frames // by their first and last update
 	vacancies  vacancies
@@ -99,7 +101,7 @@ func New(h *hub.Hub, store Store, o Options) *Dispatcher {
 		store: store, o: o, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
 		resources: map[string]*resource{}, clients: map[*hub.Socket]*client{},
 		inbox: map[*resource]*received{}, pending: map[*resource][]*watch{},
-		pieces: map[[2]*update]*hub.Frames{}, vacancies: vacancies{ofAddress: map[string]int{}},
+		pieces: map[[2]*update]*hub.Frames{}, polled: map[bool]int{}, vacancies: vacancies{ofAddress: map[string]int{}},
 	}
 }
 

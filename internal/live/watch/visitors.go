@@ -34,6 +34,9 @@ func (d *Dispatcher) mayHold(w *watch) bool {
 	}
 
 	v, address := &d.vacancies, w.client.sock.UserID
+	if !w.answer { // a poll that claims to have been answered has paid almost nothing
+		d.o.Charge(address, 1)
+	}
 	if v.total >= maxVacant || v.ofAddress[address] >= maxVacantOfAddress {
 		return false
 	}

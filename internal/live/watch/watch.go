@@ -33,6 +33,7 @@ type client struct {
 	stalled bool // a poll is full, or the socket has a backlog and a goroutine waits until that is gone
 	polls   bool
 	polled  int           // bytes that a poll has been sent
+	unpaid  int           // bytes of catching up that have not been charged yet
 	settled chan struct{} // closed once no watch waits for its check; nil unless Open waits for that
 }
 
@@ -57,6 +58,7 @@ type watch struct {
 	behind  bool // it could not be sent an update when that arrived
 	lagging bool // it is in Dispatcher.lagging
 	viewer  bool
+	raw     bool // its page has no use for the news that an update may have come and expired
 	listed  bool // a read may have given its user a lease
 }
 
@@ -157,6 +159,7 @@ func (d *Dispatcher) add(sock *hub.Socket, request notify.Watch) {
 		w.seq = 0
 	}
 
+	w.raw = request.Raw
 	w.viewersDigest = uint32(request.Viewers)
 	w.answer = !request.Answered
 	w.unpaid = !request.Answered
@@ -228,7 +231,7 @@ func (d *Dispatcher) remove(w *watch) {
 	c.watches = slices.DeleteFunc(c.watches, func(other *watch) bool { return other == w })
 
 	if len(c.watches) == 0 {
-		d.polled -= c.polled
+		d.polled[c.sock.IsVisitor()] -= c.polled
 
 		d.mu.Lock()
 		delete(d.clients, c.sock)
