@@ -86,7 +86,7 @@ type Hub struct {
 	bursts sync.Pool // of Burst
 
 	sockets  atomic.Int64 // joined and not yet left
-	visitors atomic.Int64 // those of them without a user
+	visitors atomic.Int64 // the sockets without a user
 	stats    stats
 	revoked  recent.Map[string, time.Time] // session handle → when it was revoked
 	fans     sync.WaitGroup

@@ -18,7 +18,7 @@ const MaxReadUsers = 500
 type Snapshot struct {
 	Epoch   int64
 	Seq     int64         // of the newest entry; 0 if there is none
-	List    []Message     // all entries, or only those that follow the seq that the caller has
+	List    []Message     // all entries, or only the entries that follow the seq that the caller has
 	Grants  []Grant       // one for each user who was asked about
 	Viewers *Viewers      // nil if none of those users is a viewer
 	Term    Term          // in which the viewers' leases were written

@@ -11,13 +11,13 @@ import (
 	"herald/internal/notify"
 )
 
-// This file serves the streams that have no notifications: those of visitors, and raw event streams.
+// This file serves the streams that have no notifications: visitors' streams, and raw event streams.
 
 const visitorHello = `{"type":"hello","visitor":true,"connectionId":"%s","last":0,"read":0,"unread":0,"unseen":0,"ping":%d,"features":["%s"]}`
 
 var liveFeatures = []string{"live", "live.append"}
 
-// joinToWatch is join for such a stream. Its socket never goes live.
+// joinToWatch is join for a stream without notifications. Its socket never goes live.
 func (st *stream) joinToWatch(a Admission, r receiver) {
 	if !st.enter(a, r) {
 		return

@@ -69,7 +69,7 @@ type Dispatcher struct {
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
 	polled     map[bool]int               // bytes that the open polls have been sent, by whether they are visitors'
-	lagging    []*watch                   // those that wait for their turn to catch up
+	lagging    []*watch                   // the watches that wait for their turn to catch up
 	pieces     map[[2]*update]*hub.Frames // by their first and last update
 	vacancies  vacancies
 	leases     leases
