@@ -72,8 +72,8 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 	}
 
 	// If updates were lost, one may have come and expired.
-	if w.answer || w.seq != r.newest() || (w.seq == 0 && w.missed && !w.raw) {
-		if w.epoch != r.epoch {
+	if w.answer || w.seq != r.seq || (w.seq == 0 && w.missed && !w.raw) {
+		if w.epoch != r.epoch || !r.canServe(w.seq) {
 			d.suspend(w)
 			return false
 		}
@@ -89,7 +89,7 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 	}
 
 	w.missed = false
-	w.behind = w.seq != r.newest()
+	w.behind = w.seq != r.seq
 	d.sendViewers(w)
 
 	return w.behind
@@ -109,16 +109,14 @@ func (d *Dispatcher) nextPiece(w *watch) (_ *hub.Frames, seq int64) {
 	r := w.resource
 	lacked, continues := r.lackedBy(w.seq)
 
-	first := &update{}
+	first := &update{Seq: r.seq, Prev: r.prev}
 	if len(lacked) > 0 {
 		first = lacked[0]
-	} else if len(r.list) > 0 {
-		first.Seq, first.Prev = w.seq, r.list[len(r.list)-1].Prev
 	}
 
 	fields := d.watchFields(w, first)
 	if !continues && r.hasAppends() {
-		fields += resetFields(r.newest())
+		fields += resetFields(r.seq)
 	}
 	if !continues && first.Continues() {
 		fields += `,"trimmed":true`

@@ -83,18 +83,22 @@ func (d *Dispatcher) startRead(r *resource) {
 	}
 
 	var userIDs []string
+	before := r.mirror
+
 	for _, w := range batch {
 		if !w.client.sock.IsVisitor() {
 			userIDs = append(userIDs, w.client.sock.UserID)
 		}
+		if !before.canServe(w.seq) {
+			before = mirror{}
+		}
 	}
 
-	before := r.mirror
 	r.heard = []*update{}
 
 	d.reading++
 	d.background.Go(func() { // Run waits for it
-		snapshot, err := d.store.Read(d.ctx, r.tag, userIDs, before.newest())
+		snapshot, err := d.store.Read(d.ctx, r.tag, userIDs, before.seq)
 
 		d.do(func() {
 			if err == nil {
@@ -264,6 +268,7 @@ func (d *Dispatcher) tick() {
 	clear(d.pieces)
 
 	for _, r := range d.resources {
+		r.shed()
 		if r.due > d.now {
 			continue
 		}

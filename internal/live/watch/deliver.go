@@ -131,7 +131,7 @@ func (d *Dispatcher) deliverUpdates(r *resource, updates []*update) {
 
 	// The mirror is ahead if a read has overtaken the subscription, which soon catches up. If it stays ahead, a failover
 	// has taken its update back.
-	if r.newest() == updates[len(updates)-1].Seq {
+	if r.seq == updates[len(updates)-1].Seq {
 		r.checkAt = d.nextCheck()
 	} else {
 		r.checkBy(d.now + catchUpTime)

@@ -113,3 +113,24 @@ func finishTasks(d *Dispatcher) {
 	}
 	d.tasks = nil
 }
+
+func TestAPlainUpdateThatAllPagesHaveLeavesMemory(t *testing.T) {
+	r := &resource{watches: []*watch{{seq: 5}, {seq: 4}}}
+	r.push(&update{Kind: live.Updated, Seq: 5, Text: "1"})
+
+	r.shed()
+	if len(r.list) != 1 {
+		t.Fatal("the update is gone, although a page lacks it")
+	}
+
+	r.watches[1].seq = 5
+	r.shed()
+	r.take(&update{Kind: live.Appended, Seq: 6, Prev: 5, Text: "[2]"})
+
+	if len(r.list) != 1 || !r.canServe(5) || !r.canServe(6) {
+		t.Errorf("the open pages cannot follow: %+v", r.mirror)
+	}
+	if r.canServe(0) || r.canServe(4) {
+		t.Error("a new page would get the list without its plain update")
+	}
+}

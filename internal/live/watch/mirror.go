@@ -10,17 +10,11 @@ import (
 // mirror is this node's copy of a resource's list, which all watches share. A watch is only a position in it.
 type mirror struct {
 	list  []*update // never changed in place, so a copy of the mirror stays valid
-	bytes int       // as Redis counts them
 	epoch int64     // only a watch that was checked in this epoch may be sent any of the list
-}
 
-// newest returns the seq of the last entry, or 0.
-func (m *mirror) newest() int64 {
-	if len(m.list) == 0 {
-		return 0
-	}
-
-	return m.list[len(m.list)-1].Seq
+	seq, prev int64 // of the newest entry; 0 if there is none
+	bytes     int32 // of list, as Redis counts them
+	partial   bool  // list lacks the plain update with which it begins; see shed
 }
 
 // hasAppends is false if the list is empty, or a lone plain update.
@@ -31,7 +25,7 @@ func (m *mirror) hasAppends() bool {
 // push adds an entry, and trims the list as Redis does.
 func (m *mirror) push(u *update) {
 	if !u.Continues() {
-		m.list, m.bytes = nil, 0
+		*m = mirror{epoch: m.epoch}
 	}
 
 	u.end = u.cost()
@@ -40,10 +34,11 @@ func (m *mirror) push(u *update) {
 	}
 
 	m.list = append(m.list, u)
-	m.bytes += u.cost()
+	m.seq, m.prev = u.Seq, u.Prev
+	m.bytes += int32(u.cost())
 
 	for m.bytes > live.MaxListBytes {
-		m.bytes -= m.list[0].cost()
+		m.bytes -= int32(m.list[0].cost())
 		m.list = m.list[1:]
 	}
 }
@@ -53,8 +48,8 @@ func (m *mirror) take(u *update) bool {
 	switch {
 	case u.Kind == live.AccessChanged && m.epoch == u.Prev:
 		m.epoch = u.Epoch
-	case u.Kind == live.AccessChanged || u.Seq <= m.newest():
-	case u.Continues() && u.Prev != m.newest():
+	case u.Kind == live.AccessChanged || u.Seq <= m.seq:
+	case u.Continues() && u.Prev != m.seq:
 		return false
 	default:
 		m.push(u)
@@ -67,11 +62,29 @@ func (m *mirror) take(u *update) bool {
 // lackedBy returns the entries that a page at seq needs. Unless they continue its list, they are the whole list.
 func (m *mirror) lackedBy(seq int64) (_ []*update, continues bool) {
 	rest := after(m.list, seq)
-	if seq == m.newest() || (len(rest) > 0 && rest[0].Continues() && rest[0].Prev == seq) {
+	if seq == m.seq || (len(rest) > 0 && rest[0].Continues() && rest[0].Prev == seq) {
 		return rest, true
 	}
 
 	return m.list, false
+}
+
+// canServe is false if a page at seq needs an update that has been shed.
+func (m *mirror) canServe(seq int64) bool {
+	_, continues := m.lackedBy(seq)
+
+	return continues || !m.partial
+}
+
+// shed frees a lone plain update that all watches have. The next page that needs it causes a read.
+func (r *resource) shed() {
+	if len(r.list) != 1 || r.hasAppends() || r.heard != nil {
+		return
+	}
+
+	if !slices.ContainsFunc(r.watches, func(w *watch) bool { return w.seq != r.seq }) {
+		r.list, r.bytes, r.partial = nil, 0, true
+	}
 }
 
 // after returns the updates whose seq is higher.
@@ -94,12 +107,15 @@ func (r *resource) hear(u *update) bool {
 // result counts even if the mirror has a higher seq, because a failover may have taken that back. before is the mirror
 // as it was when the read began.
 func (d *Dispatcher) refresh(r *resource, before mirror, snapshot live.Snapshot) {
-	newest := r.newest()
+	newest := r.seq
 
-	r.mirror = mirror{epoch: snapshot.Epoch}
-	if snapshot.Seq == before.newest() || (len(snapshot.List) > 0 && snapshot.List[0].Prev == before.newest()) {
-		r.list, r.bytes = slices.Clip(before.list), before.bytes
+	r.mirror = mirror{}
+	if snapshot.Seq == before.seq || (len(snapshot.List) > 0 && snapshot.List[0].Prev == before.seq) {
+		r.mirror = before
+		r.list = slices.Clip(r.list)
 	}
+
+	r.epoch = snapshot.Epoch
 
 	for _, entry := range snapshot.List {
 		r.push(&update{Message: entry})
@@ -112,7 +128,7 @@ func (d *Dispatcher) refresh(r *resource, before mirror, snapshot live.Snapshot)
 	}
 
 	// The other watches wait for the announcements that the read has overtaken, unless those are lost.
-	if r.newest() != newest && slices.ContainsFunc(r.watches, func(w *watch) bool { return w.state == allowed }) {
+	if r.seq != newest && slices.ContainsFunc(r.watches, func(w *watch) bool { return w.state == allowed }) {
 		r.checkBy(d.now + catchUpTime)
 	}
 }

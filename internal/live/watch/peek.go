@@ -45,7 +45,7 @@ func (d *Dispatcher) peekAtQuiet() {
 
 func (d *Dispatcher) compare(r *resource, head live.Head) {
 	differs := func(w *watch) bool { return w.state == allowed && w.epoch != head.Epoch }
-	if r.newest() != head.Seq || slices.ContainsFunc(r.watches, differs) {
+	if r.seq != head.Seq || slices.ContainsFunc(r.watches, differs) {
 		r.checkBy(d.now + catchUpTime)
 	}
 

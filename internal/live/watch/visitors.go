@@ -24,7 +24,7 @@ type postponement struct {
 	until time.Duration
 }
 
-func (r *resource) isVacant() bool { return len(r.list) == 0 && r.users == 0 && len(r.watches) > 0 }
+func (r *resource) isVacant() bool { return r.seq == 0 && r.users == 0 && len(r.watches) > 0 }
 
 // mayHold reports whether the limits let a watch keep its resource, which has just been read.
 func (d *Dispatcher) mayHold(w *watch) bool {
