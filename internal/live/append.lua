@@ -7,6 +7,11 @@
 local ID_LIFE_MS = 60000 -- how long IDs last at least
 local LAST_ID = '999'
 
+-- Returns another key of a row's resource, which is in the same hash slot. Passing these keys would slow plain updates.
+local function keyOf(row, name)
+  return string.sub(row.update, 1, -#'update' - 1) .. name
+end
+
 local function costOf(entry)
   local _, offset = string.find(entry, '^. 0 %d+ %d+ ')
   return #entry - offset + ENTRY_BYTES
@@ -24,31 +29,32 @@ end
 -- Adds a row's entry to a list whose entries cost `total`, which is 0 for a new list. `first` is the entry of a plain
 -- update that begins the list, or nil. Returns the new total.
 local function append(row, entry, first, total, life)
+  local listKey, idsKey = keyOf(row, 'list'), keyOf(row, 'ids')
   local added, count = costOf(entry), 1
   if first then
-    redis.call('RPUSH', row.list, first)
+    redis.call('RPUSH', listKey, first)
     added, count = added + costOf(first), 2
   end
 
-  local length = redis.call('RPUSH', row.list, entry) -- RPUSH is the first write, so that a full Redis rejects the script
+  local length = redis.call('RPUSH', listKey, entry) -- RPUSH is the first write, so that a full Redis rejects the script
   if length == count then -- Redis may have evicted the list
     total = 0
   elseif total == 0 then -- an older node has left a list behind
-    redis.call('LTRIM', row.list, -count, -1)
+    redis.call('LTRIM', listKey, -count, -1)
   end
 
   total = total + added
   while total > LIST_BYTES do
-    local oldest = redis.call('LPOP', row.list)
+    local oldest = redis.call('LPOP', listKey)
     total = oldest and total - costOf(oldest) or 0
   end
-  redis.call('PEXPIRE', row.list, life)
+  redis.call('PEXPIRE', listKey, life)
 
   if row.id then
-    redis.call('LPUSH', row.ids, row.id)
-    redis.call('LTRIM', row.ids, '0', LAST_ID)
+    redis.call('LPUSH', idsKey, row.id)
+    redis.call('LTRIM', idsKey, '0', LAST_ID)
   end
-  redis.call('PEXPIRE', row.ids, life + 0 < ID_LIFE_MS and ID_LIFE_MS or life)
+  redis.call('PEXPIRE', idsKey, life + 0 < ID_LIFE_MS and ID_LIFE_MS or life)
 
   return total
 end

@@ -216,10 +216,6 @@ func (r *updateRow) Value(name string) string {
 		return updateFamily.Key(r.keys, r.tag)
 	case "grants":
 		return grantsFamily.Key(r.keys, r.tag)
-	case "list":
-		return listFamily.Key(r.keys, r.tag)
-	case "ids":
-		return idsFamily.Key(r.keys, r.tag)
 	case "appends":
 		return redisx.Flag(r.Append)
 	case "id":

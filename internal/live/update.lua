@@ -6,7 +6,7 @@
 -- Reply the clock in µs, and what the limiter's admit has returned, or a wait of -1; then for each update that it admits:
 --       outcome, seq, and the expiry second and size of what was stored before and of what is stored now
 --#args deadline room:number reserve:number window command
---#keys update grants list ids
+--#keys update grants
 --#fields channel ttl version size message appends:bool? id?
 --#include common.lua
 --#include append.lua
@@ -63,7 +63,7 @@ for i = 1, math.min(rowCount, reply[2]) do
 
   if row.version ~= '' and oldVersion ~= '' and row.version + 0 <= oldVersion + 0 then
     outcome = STALE
-  elseif row.id and redis.call('LPOS', row.ids, row.id) then
+  elseif row.id and redis.call('LPOS', keyOf(row, 'ids'), row.id) then
     outcome = STALE
   elseif size > oldSize and size - oldSize > room - ((seq > 0 or epoch) and 0 or reserve) then
     outcome = FULL
@@ -86,8 +86,8 @@ for i = 1, math.min(rowCount, reply[2]) do
     else
       redis.call('SET', row.update, chain .. version .. ' ' .. expiryText .. ' ' .. row.size .. ' ' .. row.message, 'PX', life)
       if isList then
-        redis.call('UNLINK', row.list)
-        redis.call('PEXPIRE', row.ids, ID_LIFE_MS)
+        redis.call('UNLINK', keyOf(row, 'list'))
+        redis.call('PEXPIRE', keyOf(row, 'ids'), ID_LIFE_MS)
       end
     end
 
