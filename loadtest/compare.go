@@ -20,7 +20,7 @@ type compareCmd struct {
 	Quick   bool     `help:"One short round with fewer sockets, at most four minutes: a smoke test."`
 	Rounds  int      `placeholder:"N" help:"Rounds through all servers (default 3; fewer if time runs out)."`
 	Only    []string `placeholder:"KIND" enum:"${kinds}" help:"Measure only these servers, and always herald."`
-	Live    bool     `help:"Measure only live resources, beside socket.io's rooms and nchan's channels, in about six minutes."`
+	Live    bool     `help:"Measure only live resources, beside socket.io's rooms and nchan's channels, in about eight minutes."`
 	Program string   `type:"existingfile" placeholder:"FILE" help:"Measure this gateway program (default: that of this checkout)."`
 	Strict  bool     `hidden:"" help:"Exit with 3 if a goal is not reached."`
 	outputFlags
