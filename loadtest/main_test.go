@@ -247,16 +247,23 @@ func TestProgressElsewhere(t *testing.T) {
 	}
 }
 
-// silence discards standard output and standard error.
+// silence hides standard output and standard error, unless the test fails.
 func silence(t *testing.T) {
 	t.Helper()
-	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	file, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	out, errs := os.Stdout, os.Stderr
-	os.Stdout, os.Stderr = null, null
-	t.Cleanup(func() { os.Stdout, os.Stderr = out, errs; _ = null.Close() })
+	os.Stdout, os.Stderr = file, file
+	t.Cleanup(func() {
+		os.Stdout, os.Stderr = out, errs
+		_ = file.Close()
+		if t.Failed() {
+			text, _ := os.ReadFile(file.Name())
+			t.Logf("the output ends with:\n%s", text[max(len(text)-4000, 0):])
+		}
+	})
 }
 
 // Each scenario runs against a new gateway, from the command line to the exit code and
