@@ -83,7 +83,8 @@ func (r *resource) shed() {
 	}
 
 	if !slices.ContainsFunc(r.watches, func(w *watch) bool { return w.seq != r.seq }) {
-		r.list, r.bytes, r.partial = nil, 0, true
+		r.list, r.bytes = nil, 0
+		r.partial = true
 	}
 }
 
