@@ -24,6 +24,7 @@ var breaks = []deliberateBreak{
 
 	{release: "0.14.0", step: "Remove unknown parameters from your backend's writes", excuses: unknownParameters},
 	{release: "0.14.0", step: "Name the workspace in removals"},
+	{release: "0.14.0", step: "Set `HERALD_LIVE_LIMIT` to keep the old limit", excuses: oldLiveLimit},
 	{release: "0.14.0", step: "Read inboxes with the scope `publish` or `support`", excuses: `^changing > inbox by the scope presence was 200, is 403$`},
 	{release: "0.14.0", step: "Issue a new token after an erasure"},
 	{release: "0.14.0", step: "Give each backend a `sub` of its own"},
@@ -258,3 +259,6 @@ func TestBreakExcusesOnlyItsOwnDifferences(t *testing.T) {
 		}
 	}
 }
+
+const oldLiveLimit = `^gateway --live-limit: the default is no longer 60000/1m$|` +
+	` > headers > (Ratelimit-Policy > "live";q=60000;w=60|X-Ratelimit-Limit > 60000) is missing$`
