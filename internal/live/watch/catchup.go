@@ -17,7 +17,7 @@ const (
 	turnPieces = 32                   // that a watch gets before the next one has its turn
 	minCatchUp = 2 * time.Millisecond // of each round
 
-	requestBytes = 256 << 10 // of catching up count as one request
+	requestKiB = 256 // of catching up count as one request
 )
 
 // flush brings a watch up to date, if it is allowed and its socket has no backlog. One that lacks several entries waits
@@ -97,9 +97,9 @@ func (d *Dispatcher) advance(w *watch) (more bool) {
 
 // charge counts the bytes with which a client catches up toward its request limit.
 func (d *Dispatcher) charge(c *client, bytes int) {
-	c.unpaid += bytes
-	if c.unpaid >= requestBytes {
-		c.unpaid -= requestBytes
+	c.unpaid += uint16(bytes >> 10)
+	if c.unpaid >= requestKiB {
+		c.unpaid -= requestKiB
 		d.o.Charge(c.sock.UserID, 1)
 	}
 }

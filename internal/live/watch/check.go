@@ -94,7 +94,7 @@ func (d *Dispatcher) startRead(r *resource) {
 		}
 	}
 
-	r.heard = []*update{}
+	d.heard[r] = nil
 
 	d.reading++
 	d.background.Go(func() { // Run waits for it
@@ -105,7 +105,7 @@ func (d *Dispatcher) startRead(r *resource) {
 				d.refresh(r, before, snapshot)
 			}
 
-			r.heard = nil
+			delete(d.heard, r)
 			d.reading--
 			d.apply(r, batch, snapshot, err)
 			d.endRead(r)

@@ -78,7 +78,7 @@ func (d *Dispatcher) deliver(r *resource, messages []*update) {
 			count = pieceLength(messages)
 			d.deliverUpdates(r, messages[:count])
 		case live.AccessChanged:
-			r.hear(first)
+			d.hear(r, first)
 			d.changeAccess(r, first.Message)
 		}
 
@@ -105,7 +105,7 @@ func pieceLength(messages []*update) int {
 func (d *Dispatcher) deliverUpdates(r *resource, updates []*update) {
 	complete := true
 	for _, u := range updates {
-		complete = r.hear(u) && complete
+		complete = d.hear(r, u) && complete
 	}
 
 	d.settleVacancy(r)
@@ -204,7 +204,7 @@ func (d *Dispatcher) countIfPolled(c *client, frames *hub.Frames) {
 	}
 
 	bytes, isVisitor := sizeOf(frames), c.sock.IsVisitor()
-	c.polled += bytes
+	c.polled += int32(bytes)
 	d.polled[isVisitor] += bytes
 
 	c.stalled = c.polled >= maxPollBytes || (c.polled >= minPollBytes && d.polled[isVisitor] >= maxPolledBytes)

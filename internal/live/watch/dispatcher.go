@@ -68,6 +68,7 @@ type Dispatcher struct {
 	unread     []*resource            // the resources of pending that are not being read, oldest first
 	retries    []*resource            // like unread, for those whose last read has failed
 	reading    int
+	heard      map[*resource][]*update    // for each resource that is being read, the announcements since the read began
 	polled     map[bool]int               // bytes that the open polls have been sent, by whether they are visitors'
 	lagging    []*watch                   // the watches that wait for their turn to catch up
 	pieces     map[[2]*update]*hub.Frames // by their first and last update
@@ -101,7 +102,8 @@ func New(h *hub.Hub, store Store, o Options) *Dispatcher {
 		store: store, o: o, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
 		resources: map[string]*resource{}, clients: map[*hub.Socket]*client{},
 		inbox: map[*resource]*received{}, pending: map[*resource][]*watch{},
-		pieces: map[[2]*update]*hub.Frames{}, polled: map[bool]int{}, vacancies: vacancies{ofAddress: map[string]int{}},
+		pieces: map[[2]*update]*hub.Frames{}, polled: map[bool]int{}, heard: map[*resource][]*update{},
+		vacancies: vacancies{holders: map[*resource]string{}, ofAddress: map[string]int{}},
 	}
 }
 

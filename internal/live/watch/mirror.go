@@ -78,7 +78,7 @@ func (m *mirror) canServe(seq int64) bool {
 
 // shed frees a lone plain update that all watches have. The next page that needs it causes a read.
 func (r *resource) shed() {
-	if len(r.list) != 1 || r.hasAppends() || r.heard != nil {
+	if len(r.list) != 1 || r.hasAppends() {
 		return
 	}
 
@@ -96,9 +96,9 @@ func after(updates []*update, seq int64) []*update {
 }
 
 // hear is take for a resource that may be being read.
-func (r *resource) hear(u *update) bool {
-	if r.heard != nil {
-		r.heard = append(r.heard, u)
+func (d *Dispatcher) hear(r *resource, u *update) bool {
+	if heard, isRead := d.heard[r]; isRead {
+		d.heard[r] = append(heard, u)
 	}
 
 	return r.take(u)
@@ -122,7 +122,7 @@ func (d *Dispatcher) refresh(r *resource, before mirror, snapshot live.Snapshot)
 		r.push(&update{Message: entry})
 	}
 
-	for _, u := range r.heard {
+	for _, u := range d.heard[r] {
 		if !r.take(u) {
 			r.checkBy(d.now)
 		}

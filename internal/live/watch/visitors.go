@@ -13,7 +13,7 @@ const (
 
 // vacancies counts the vacant resources.
 type vacancies struct {
-	total     int
+	holders   map[*resource]string // the address that each counts toward
 	ofAddress map[string]int
 	postponed []postponement // oldest first
 }
@@ -28,21 +28,20 @@ func (r *resource) isVacant() bool { return r.seq == 0 && r.users == 0 && len(r.
 
 // mayHold reports whether the limits let a watch keep its resource, which has just been read.
 func (d *Dispatcher) mayHold(w *watch) bool {
-	r := w.resource
-	if !r.isVacant() || r.holder != "" {
+	r, v := w.resource, &d.vacancies
+	if !r.isVacant() || v.holders[r] != "" {
 		return true
 	}
 
-	v, address := &d.vacancies, w.client.sock.UserID
+	address := w.client.sock.UserID
 	if !w.answer { // a poll that claims to have been answered has paid almost nothing
 		d.o.Charge(address, 1)
 	}
-	if v.total >= maxVacant || v.ofAddress[address] >= maxVacantOfAddress {
+	if len(v.holders) >= maxVacant || v.ofAddress[address] >= maxVacantOfAddress {
 		return false
 	}
 
-	r.holder = address
-	v.total++
+	v.holders[r] = address
 	v.ofAddress[address]++
 
 	return true
@@ -50,19 +49,19 @@ func (d *Dispatcher) mayHold(w *watch) bool {
 
 // settleVacancy stops counting a resource that is no longer vacant.
 func (d *Dispatcher) settleVacancy(r *resource) {
-	if r.holder == "" || r.isVacant() {
+	v := &d.vacancies
+
+	address := v.holders[r]
+	if address == "" || r.isVacant() {
 		return
 	}
 
-	v := &d.vacancies
-	v.total--
-	v.ofAddress[r.holder]--
+	delete(v.holders, r)
+	v.ofAddress[address]--
 
-	if v.ofAddress[r.holder] == 0 {
-		delete(v.ofAddress, r.holder)
+	if v.ofAddress[address] == 0 {
+		delete(v.ofAddress, address)
 	}
-
-	r.holder = ""
 }
 
 // postpone lets go of a watch's resource for a while.

@@ -11,16 +11,14 @@ import (
 	"herald/internal/notify"
 )
 
-// resource is a live resource that is watched on this node.
+// resource is a live resource that is watched on this node. What few resources need is in the Dispatcher's maps.
 type resource struct {
 	mirror
 	tag       string
 	watches   []*watch
-	heard     []*update     // the announcements since its read began; nil unless it is being read
-	holder    string        // the address that it counts toward; see visitors.go
-	users     int32         // how many of the watches are not visitors'
 	viewers   *viewerList   // nil until a watch is a viewer's
 	due       time.Duration // when tick must look at the watches
+	users     int32         // how many of the watches are not visitors'
 	checkAt   int32         // the second in which all watches are checked, unless an update comes first
 	failing   bool          // its last read has failed
 	overtaken bool          // its viewers have changed while a read may have been in flight
@@ -32,8 +30,8 @@ type client struct {
 	watches []*watch
 	stalled bool // a poll is full, or the socket has a backlog and a goroutine waits until that is gone
 	polls   bool
-	polled  int           // bytes that a poll has been sent
-	unpaid  int           // bytes of catching up that have not been charged yet
+	unpaid  uint16        // KiB of catching up that have not been charged yet
+	polled  int32         // bytes that a poll has been sent
 	settled chan struct{} // closed once no watch waits for its check; nil unless Open waits for that
 }
 
@@ -231,7 +229,7 @@ func (d *Dispatcher) remove(w *watch) {
 	c.watches = slices.DeleteFunc(c.watches, func(other *watch) bool { return other == w })
 
 	if len(c.watches) == 0 {
-		d.polled[c.sock.IsVisitor()] -= c.polled
+		d.polled[c.sock.IsVisitor()] -= int(c.polled)
 
 		d.mu.Lock()
 		delete(d.clients, c.sock)
