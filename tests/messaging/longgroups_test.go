@@ -73,8 +73,10 @@ func TestGuideToErasureRemovesAnActorFromALongGroup(t *testing.T) {
 
 func TestRecallOfEveryLikeRemovesTheItem(t *testing.T) {
 	onEachRedis(t, func(s site) {
-		s.discuss(`"userIds":["ana","bo"]`, 1, 10)
+		// A page that connects while announcements are on their way reads the changes too, and may get an update twice.
 		page := s.Open("ana", "ws", "")
+		s.discuss(`"userIds":["ana","bo"]`, 1, 10)
+		await.True(s.t, "the page has each like", func() bool { return len(page.Frames("notification")) == 10 })
 
 		s.call("DELETE", "/users/ana/notifications?about=issue&ref=3", "", `{"recalled":1}`)
 		s.call("GET", "/users/ana/inbox", "", `"count":9,"actorCount":9`)
