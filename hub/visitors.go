@@ -1,7 +1,6 @@
 package hub
 
 import (
-	"cmp"
 	"strings"
 	"time"
 )
@@ -43,7 +42,9 @@ func (h *Hub) addVisitor(s *Socket) error {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 
-	err := h.checkVisitorLocked(sh.visitors[s.UserID])
+	u := sh.visitors[s.UserID]
+
+	err := h.checkVisitorLocked(u)
 	if err != nil {
 		return err
 	}
@@ -51,8 +52,10 @@ func (h *Hub) addVisitor(s *Socket) error {
 		return ErrFull
 	}
 
-	u := cmp.Or(sh.visitors[s.UserID], &user{})
-	sh.visitors[s.UserID] = u
+	if u == nil {
+		u = &user{}
+		sh.visitors[s.UserID] = u
+	}
 
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -23,6 +23,11 @@ local function updateIn(key)
   return seq, prev, version, expiry + 0, size + 0, offset, zero ~= '' and offset - #size - #expiry - 2, offset == #head
 end
 
+-- Returns a stored plain update as an entry of a list. The arguments after the key are results of updateIn.
+local function entryIn(key, seq, prev, offset)
+  return 'u 0 ' .. seq .. ' ' .. prev .. ' ' .. redis.call('GETRANGE', key, offset, -1)
+end
+
 -- Returns the Unix second by which something that lasts for `life` ms has expired. It is rounded up by at most a
 -- sixteenth of that, so that the ledger has only a few hundred different seconds.
 local function expirySecond(life)

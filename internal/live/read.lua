@@ -22,7 +22,7 @@ local function entriesAfter(have)
   if seq == have or not offset then
     return {}
   elseif not isList then
-    return {'u 0 ' .. seq .. ' ' .. prev .. ' ' .. redis.call('GETRANGE', updateKey, offset, -1)}
+    return {entryIn(updateKey, seq, prev, offset)}
   elseif have == '0' then
     return redis.call('LRANGE', listKey, 0, -1)
   end

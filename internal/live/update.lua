@@ -56,7 +56,7 @@ for i = 1, math.min(rowCount, reply[2]) do
     if isList then
       total = totalOfList(row.size, oldSize)
     elseif offset then
-      first = 'u 0 ' .. prev .. ' ' .. oldPrev .. ' ' .. redis.call('GETRANGE', row.update, offset, -1)
+      first = entryIn(row.update, prev, oldPrev, offset)
     end
     size = sizeOfList(row.size, math.min(total + #row.message + ENTRY_BYTES + (first and costOf(first) or 0), LIST_BYTES))
   end
