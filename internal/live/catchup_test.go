@@ -84,6 +84,13 @@ func catchUp(b *testing.B, transport string, size int) {
 		conns = dialCrowd(b, func(int) string { return g.URL + "/ws?visitor" })
 	}
 
+	memory := func(field string) float64 {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", g.PID()))
+
+		return numberAfter(field, string(status)) / 1024
+	}
+	before := memory("VmRSS:")
+
 	rdb := server.Client()
 	rdb.ConfigResetStat(b.Context())
 	b.ResetTimer()
@@ -98,10 +105,10 @@ func catchUp(b *testing.B, transport string, size int) {
 	}
 	pages.Wait()
 
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", g.PID()))
 	stats := rdb.Info(b.Context(), "all").Val()
 
-	b.ReportMetric(numberAfter("VmHWM:", string(status))/1024, "peak-MiB")
+	b.ReportMetric(before, "start-MiB")
+	b.ReportMetric(memory("VmHWM:"), "peak-MiB")
 	b.ReportMetric(numberAfter("cmdstat_lrange:calls=", stats), "list-reads")
 	b.ReportMetric(numberAfter("cmdstat_zmscore:calls=", stats), "checks")
 	b.ReportMetric(numberAfter("total_net_output_bytes:", stats)/1024, "Redis-KiB")

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"runtime"
 	"strconv"
 	"time"
@@ -151,12 +152,22 @@ func (d *Dispatcher) watchFields(w *watch, next *update) (fields string) {
 	return fields
 }
 
-// sharedPiece is resource.piece for the watches that are behind. They share it until the next tick.
+// sharedPiece is resource.piece for the watches that are behind. They share it until none has needed it for a tick.
 func (d *Dispatcher) sharedPiece(r *resource, updates []*update) *hub.Frames {
 	key := [2]*update{updates[0], updates[len(updates)-1]}
-	if d.pieces[key] == nil {
-		d.pieces[key] = r.piece(updates)
+
+	piece := cmp.Or(d.pieces[key], d.oldPieces[key])
+	if piece == nil {
+		piece = r.piece(updates)
 	}
 
-	return d.pieces[key]
+	d.pieces[key] = piece
+
+	return piece
+}
+
+// agePieces forgets the pieces that no watch has needed since the last tick.
+func (d *Dispatcher) agePieces() {
+	clear(d.oldPieces)
+	d.pieces, d.oldPieces = d.oldPieces, d.pieces
 }

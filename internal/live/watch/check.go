@@ -265,7 +265,7 @@ func (d *Dispatcher) tick() {
 	d.keepLeases()
 	d.peekAtQuiet()
 	d.retryPostponed()
-	clear(d.pieces)
+	d.agePieces()
 
 	for _, r := range d.resources {
 		r.shed()

@@ -17,7 +17,7 @@ const (
 	// A poll gets no more frames once it has maxPollBytes, or minPollBytes while all open polls have maxPolledBytes.
 	// Users and visitors count separately.
 	maxPollBytes   = 256 << 10
-	minPollBytes   = 8 << 10
+	minPollBytes   = 32 << 10
 	maxPolledBytes = 8 << 20
 )
 

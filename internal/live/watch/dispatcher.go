@@ -72,6 +72,7 @@ type Dispatcher struct {
 	polled     map[bool]int               // bytes that the open polls have been sent, by whether they are visitors'
 	lagging    []*watch                   // the watches that wait for their turn to catch up
 	pieces     map[[2]*update]*hub.Frames // by their first and last update
+	oldPieces  map[[2]*update]*hub.Frames // the same, before the last tick
 	vacancies  vacancies
 	leases     leases
 	peeks      int32         // rounds of peekAtQuiet so far
@@ -102,7 +103,8 @@ func New(h *hub.Hub, store Store, o Options) *Dispatcher {
 		store: store, o: o, start: time.Now(), work: make(chan struct{}, 1), cork: h.NewCork(),
 		resources: map[string]*resource{}, clients: map[*hub.Socket]*client{},
 		inbox: map[*resource]*received{}, pending: map[*resource][]*watch{},
-		pieces: map[[2]*update]*hub.Frames{}, polled: map[bool]int{}, heard: map[*resource][]*update{},
+		pieces: map[[2]*update]*hub.Frames{}, oldPieces: map[[2]*update]*hub.Frames{},
+		polled: map[bool]int{}, heard: map[*resource][]*update{},
 		vacancies: vacancies{holders: map[*resource]string{}, ofAddress: map[string]int{}},
 	}
 }
@@ -117,7 +119,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 
 	for {
 		ticks := ticker.C
-		if len(d.resources)+len(d.pieces)+len(d.vacancies.postponed) == 0 && d.leases.idle() {
+		if len(d.resources)+len(d.pieces)+len(d.oldPieces)+len(d.vacancies.postponed) == 0 && d.leases.idle() {
 			ticks = nil
 		}
 
