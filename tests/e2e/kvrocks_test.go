@@ -190,3 +190,27 @@ func TestIntegrationKvrocksDoctor(t *testing.T) {
 		})
 	}
 }
+
+func TestIntegrationKvrocksBringsNoRecalledNotificationBack(t *testing.T) {
+	onKvrocks(t)
+
+	r, clock := redistest.StartWithClock(t)
+	g := gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_REDIS_TIMEOUT=10s")...)
+
+	recalled := g.Publish("ana", `"recalled"`).ID
+	responds(t, g.Backend("DELETE", "/users/ana/notifications/"+itoa(recalled), ""), 200, "")
+
+	r.Kill()
+	clock.Set(48 * time.Hour)
+	r.Restart()
+
+	g = gatewaytest.Start(t, gatewaytest.Settings(r.URL(), "HERALD_REDIS_TIMEOUT=10s")...)
+	g.Publish("ana", `"next"`)
+
+	if stored := r.Client().XRange(t.Context(), "user:{ana}:log", "-", "+").Val(); len(stored) != 1 {
+		t.Errorf("the log has %v", stored)
+	}
+	if inbox := g.Backend("GET", "/users/ana/inbox", "").Body; strings.Contains(inbox, "recalled") {
+		t.Errorf("the inbox has %s", inbox)
+	}
+}

@@ -26,9 +26,10 @@ local function renew(n, before, ahead)
   redis.pcall('XTRIM', log, 'MINID', string.format('%d', now - RETENTION))
   redis.pcall('PEXPIRE', log, string.format('%d', life))
   redis.pcall('PEXPIRE', n.state, string.format('%d', KEEP_STATE + ahead))
-  if redis.pcall('XLEN', log) == 1 then
+  if (not left or left == -1) and redis.pcall('XLEN', log) == 1 then
     -- Redis reserves 4 KB for a new stream, and a copy takes only what it needs. The copy has the log's
-    -- expiry and slot.
+    -- expiry and slot. Only a new log may be copied, because on Kvrocks a second copy of the same stream gets back
+    -- the entries that were deleted since the first.
     local copy = log .. ':copy'
     if redis.pcall('COPY', log, copy, 'REPLACE') == 1 and redis.pcall('RENAME', copy, log).err then
       redis.pcall('DEL', copy)
