@@ -144,22 +144,50 @@ func (s *summary) releaseOtherWorkspaces(ctx context.Context) error {
 		return nil
 	}
 
-	windows, err := s.f.windows.Live(ctx, s.entry.UserID)
+	return s.releaseMainWindows(ctx)
+}
 
-	for _, w := range windows {
-		if w.Pause != digests.UntilEnd || !w.Open || w.Window == s.stored() {
-			continue
+// holdAgain moves the notifications that the pause still holds to its next window. If another workspace's summary has
+// marked this window since it was read, it releases them there.
+func (s *summary) holdAgain(ctx context.Context) error {
+	err := s.rejoin(ctx, s.held)
+	if err != nil || len(s.held) == 0 || s.state.Pause != digests.UntilEnd {
+		return err
+	}
+
+	state, err := s.f.windows.State(ctx, s.stored())
+	if err != nil || !state.Summary {
+		return err
+	}
+
+	return s.releaseMainWindows(ctx)
+}
+
+// releaseMainWindows marks the other main windows of the user's pause as summaries, and makes them due. One of them may
+// be closing right now, and hand its notifications to a new window. So sealed windows are marked too (see holdAgain),
+// and the windows are read again until all have the mark.
+func (s *summary) releaseMainWindows(ctx context.Context) error {
+	needsNoMark := func(w *digests.LiveWindow) bool {
+		return w.Pause != digests.UntilEnd || w.Summary || w.Window == s.stored()
+	}
+
+	for {
+		windows, err := s.f.windows.Live(ctx, s.entry.UserID)
+		windows = slices.DeleteFunc(windows, needsNoMark)
+
+		for _, w := range windows {
+			timer, unmoved := s.f.windows.MoveAsSummary(ctx, w.Window, time.Time{})
+			err = errors.Join(err, unmoved, s.f.addTimer(ctx, timer))
 		}
 
-		timer, unmoved := s.f.windows.MoveAsSummary(ctx, w.Window, time.Time{})
-		err = errors.Join(err, unmoved, s.f.addTimer(ctx, timer))
-	}
+		if err != nil { // a window may have been moved without getting its timer
+			return errors.Join(err, s.f.setRescueAlarm(ctx, s.entry.UserID, nowOf(s.entry)))
+		}
 
-	if err != nil { // a window may have been moved without getting its timer
-		err = errors.Join(err, s.f.setRescueAlarm(ctx, s.entry.UserID, nowOf(s.entry)))
+		if len(windows) == 0 {
+			return nil
+		}
 	}
-
-	return err
 }
 
 // findSummaries returns when each of a pause's main windows is due as a summary, by the age of its oldest notification.

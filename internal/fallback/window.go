@@ -196,7 +196,7 @@ func (f *Fallback) closeWindow(ctx context.Context, s *summary) (again time.Dura
 			return 0, err
 		}
 	}
-	if err := s.rejoin(ctx, s.held); err != nil {
+	if err := s.holdAgain(ctx); err != nil {
 		return 0, err
 	}
 	if !tooLate {

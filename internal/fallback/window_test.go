@@ -60,8 +60,8 @@ func (o *office) join(text string) notify.ID {
 // timers removes alice's timers from the queue and returns them, the earliest first.
 func (o *office) timers() (list []delayed.Entry) {
 	keys := broker.Fallbacks(redisx.Keyspace{})
-	for _, lane := range via.Lanes[1:] {
-		_, due := keys.In(lane).Of(o.Context(), o.rdb, "alice", 0)
+	for _, queue := range []*delayed.Keys{keys.In("2"), keys.In("3"), {Queue: scheduledQueue}} {
+		_, due := queue.Of(o.Context(), o.rdb, "alice", 0)
 		for _, member := range o.rdb.ZRange(o.Context(), due, 0, -1).Val() {
 			if added, text, ok := strings.Cut(member, " alice "); ok {
 				e := delayed.Entry{UserID: "alice", Text: text}
