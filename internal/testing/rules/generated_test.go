@@ -61,13 +61,9 @@ func composeSettings(help string) string {
 	return strings.Join(lines, "")
 }
 
-// replacePart replaces the text between two comments, <!-- NAME: generated --> and
-// <!-- NAME: end -->, or # NAME: generated and # NAME: end, which must be there once each.
+// replacePart replaces the text between the comments "# NAME: generated" and "# NAME: end", which must be there once each.
 func replacePart(text, name, part string) (string, error) {
-	begin, end := "<!-- "+name+": generated -->\n", "<!-- "+name+": end -->"
-	if strings.Contains(text, "# "+name+": generated\n") {
-		begin, end = "# "+name+": generated\n", "  # "+name+": end\n"
-	}
+	begin, end := "# "+name+": generated\n", "  # "+name+": end\n"
 	before, rest, ok := strings.Cut(text, begin)
 	_, after, closed := strings.Cut(rest, end)
 	if !ok || !closed || strings.Contains(after, begin) {
@@ -77,11 +73,11 @@ func replacePart(text, name, part string) (string, error) {
 }
 
 func TestReplacePart(t *testing.T) {
-	got, err := replacePart("a\n<!-- x: generated -->\nold\n<!-- x: end -->\nb", "x", "new\n")
-	if want := "a\n<!-- x: generated -->\nnew\n<!-- x: end -->\nb"; err != nil || got != want {
+	got, err := replacePart("a\n# x: generated\nold\n  # x: end\nb", "x", "new\n")
+	if want := "a\n# x: generated\nnew\n  # x: end\nb"; err != nil || got != want {
 		t.Errorf("got %q, %v", got, err)
 	}
-	for _, text := range []string{"", "<!-- x: generated -->\n", "<!-- x: end --><!-- x: generated -->\n"} {
+	for _, text := range []string{"", "# x: generated\n", "  # x: end\n# x: generated\n"} {
 		if _, err := replacePart(text, "x", ""); err == nil {
 			t.Errorf("%q: accepted", text)
 		}
@@ -107,6 +103,8 @@ var (
 	variable  = regexp.MustCompile(`\s*\(\$([A-Z_]+)\)\.?$`)
 	// literal matches what the page shows in code font: a value in quotes, a variable, or a pattern of names.
 	literal = regexp.MustCompile(`"([^"]+)"|\b((?:HERALD|REDIS)_[A-Z_]*\*?|[\w-]+\*)`)
+	// fileVariant matches the help of a setting's _FILE variable, which directly follows the setting.
+	fileVariant = regexp.MustCompile(`^Reads \w+ from a file(?:(, with one entry per line)|[^.(]+)(\. The gateway reloads the file)?`)
 )
 
 // settingsPage is the list of docs/reference/settings.md: each flag of `gateway serve --help` that
@@ -117,6 +115,10 @@ func settingsPage(help string, defaults map[string]string) (string, error) {
 	for _, flag := range helpFlags(help) {
 		m := variable.FindStringSubmatch(flag.text)
 		if m == nil {
+			continue
+		}
+		if file := fileVariant.FindStringSubmatch(flag.text); file != nil {
+			b.WriteString(wrap("File: `"+m[1]+"`"+file[1]+file[2]+".", ""))
 			continue
 		}
 		if sectionIntros[flag.section] == "" {

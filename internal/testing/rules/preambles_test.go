@@ -18,7 +18,8 @@ var settingsPreamble = []string{
 	"- **Whitespace** around a value is removed. Secrets are the exception: only a line break at the end is " +
 		"removed from them.",
 	"- **Secrets** can also be read from a file. Add [`_FILE` to the variable's " +
-		"name](key-rotation.md#keep-your-secrets-in-files), and set it to the file's path.",
+		"name](key-rotation.md#keep-your-secrets-in-files), or `-file` to the flag's, and set it to the file's path. " +
+		"The file has the value on one line, unless the setting says otherwise.",
 	"- **Files** that a setting names, such as keys, certificates and templates, can have up to 1 MiB each.",
 	"- **Tracing** is not covered here, because it uses [the standard `OTEL_*` " +
 		"variables](operating.md#export-traces).",

@@ -115,27 +115,38 @@ func TestLinksAreMadeRelativeToTheReference(t *testing.T) {
 	}
 }
 
-var listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`)
+var (
+	listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`)
+	settingFlag   = regexp.MustCompile(`(?m)^ {6}(--[a-z-]+)(?:.*\n {8,})*.*\(\$(\w+?)(?:_FILE)?\)\.\n`)
+)
 
 // commandHelps returns `gateway help`, and the help of each command that it lists except serve.
 func commandHelps(t *testing.T) string {
 	t.Helper()
 
-	var b strings.Builder
-	section := func(name, help string) {
-		fmt.Fprintf(&b, "\n## %s\n\n```text\n%s\n```\n", name, strings.TrimSpace(help))
-	}
-
 	overview := gatewayOutput(t, "help")
-	section("help", overview)
+	text := commandSection("help", overview)
 
 	for _, match := range listedCommand.FindAllStringSubmatch(overview, -1) {
 		if name := match[1]; name != "serve" {
-			section(name, gatewayOutput(t, name, "--help"))
+			text += commandSection(name, gatewayOutput(t, name, "--help"))
 		}
 	}
 
-	return b.String()
+	return text
+}
+
+// commandSection shows a command's help. Flags that are also settings become links to their descriptions.
+func commandSection(name, help string) string {
+	text := fmt.Sprintf("\n## %s\n\n```text\n%s\n```\n", name, strings.TrimSpace(settingFlag.ReplaceAllString(help, "")))
+	intro := "\nIt also takes these settings as flags:\n\n"
+
+	for _, match := range settingFlag.FindAllStringSubmatch(help, -1) {
+		text += fmt.Sprintf("%s- [`%s`](reference/settings.md#%s)\n", intro, match[1], strings.ToLower(match[2]))
+		intro = ""
+	}
+
+	return text
 }
 
 type operation struct {
