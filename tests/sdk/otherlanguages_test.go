@@ -23,10 +23,9 @@ import (
 	"herald/internal/testing/redistest"
 )
 
-// An otherLanguage runs the four blocks that docs/other-languages.md has for a language.
+// An otherLanguage runs a language's files in examples/backend, and its block in docs/other-languages.md.
 type otherLanguage struct {
-	fence string
-	files [3]string // for the blocks that send, sign and verify
+	fence string // also the name of its folder
 	main  string
 
 	// driver formats the block that sends a notification. After that it sends other content with
@@ -37,7 +36,7 @@ type otherLanguage struct {
 }
 
 var otherLanguages = []otherLanguage{{
-	fence: "php", files: [3]string{"send.php", "token.php", "webhook.php"}, main: "main.php",
+	fence: "php", main: "main.php",
 	driver: `<?php
 require 'send.php'; require 'token.php'; require 'webhook.php';
 %s
@@ -51,7 +50,7 @@ foreach (file('webhooks.txt', FILE_IGNORE_NEW_LINES) as $line) {
 }`,
 	run: func(p *project) string { return p.run(redistest.Require(p.t, "php"), "main.php") },
 }, {
-	fence: "ruby", files: [3]string{"send.rb", "token.rb", "webhook.rb"}, main: "main.rb",
+	fence: "ruby", main: "main.rb",
 	driver: `require './send'; require './token'; require './webhook'
 %s
 begin
@@ -66,7 +65,6 @@ end`,
 	run: func(p *project) string { return p.run(redistest.Require(p.t, "ruby"), "main.rb") },
 }, {
 	fence: "java", main: "Main.java",
-	files: [3]string{"HeraldClient.java", "HeraldToken.java", "HeraldWebhook.java"},
 	driver: `import java.nio.file.*; import java.util.*;
 class Main { public static void main(String[] args) throws Exception {
 %s
@@ -86,7 +84,7 @@ for (var line : Files.readAllLines(Path.of("webhooks.txt"))) {
 		return p.run(redistest.Require(p.t, "java"), "-XX:TieredStopAtLevel=1", "-cp", ".", "Main")
 	},
 }, {
-	fence: "csharp", files: [3]string{"Send.cs", "Token.cs", "Webhook.cs"}, main: "Main.cs",
+	fence: "csharp", main: "Main.cs",
 	driver: `%s
 try {
   await herald.NotifyAsync("order-17-shipped", new { userId = "ana", message = 1 });
@@ -170,11 +168,11 @@ func (l otherLanguage) test(t *testing.T) {
 	}
 }
 
-// project writes the page's blocks and the driver, which sends to address.
+// project copies the language's files, and writes the driver, which sends to address.
 func (l otherLanguage) project(t *testing.T, address string) *project {
 	blocks := fenced(t, page("other-languages"), l.fence)
-	if len(blocks) != 4 {
-		t.Fatalf("the page has %d blocks of %s, and this test runs 4", len(blocks), l.fence)
+	if len(blocks) != 1 {
+		t.Fatalf("the page has %d blocks of %s, and this test runs 1", len(blocks), l.fence)
 	}
 
 	reader := strings.NewReplacer(
@@ -182,10 +180,8 @@ func (l otherLanguage) project(t *testing.T, address string) *project {
 		"order-17-shipped", "josé-17", "Order 17 has shipped", russianTitle)
 
 	p := newProject(t)
-	p.write(l.files[0], blocks[0])
-	p.write(l.main, reader.Replace(fmt.Sprintf(l.driver, blocks[1])))
-	p.write(l.files[1], blocks[2])
-	p.write(l.files[2], blocks[3])
+	p.copy("../../examples/backend/"+l.fence, ".")
+	p.write(l.main, reader.Replace(fmt.Sprintf(l.driver, blocks[0])))
 	p.env = []string{
 		"url=" + address, "key=" + gatewaytest.Key,
 		"kid=" + gatewaytest.JWTKeyID, "secret=" + gatewaytest.JWTSecret,
