@@ -84,20 +84,6 @@ func TestReplacePart(t *testing.T) {
 	}
 }
 
-// sectionIntros begin the sections of docs/reference/settings.md, whose headings come from `gateway serve --help`.
-var sectionIntros = map[string]string{
-	"Addresses and Redis":    "These settings say where the gateway listens and where it keeps its data.",
-	"Credentials":            "These settings decide which API keys and JWTs the gateway accepts, and which pages and proxies it trusts.",
-	"Limits":                 "These settings limit how much your backend and your users can send, and how much history Herald keeps. Write a rate as a number and a period. For example, `1000/1m` means 1,000 a minute.",
-	"Sessions":               "These settings let the gateway recognize a user by a cookie. The `HERALD_SESSION_*` settings are for sessions that are stored in Redis. The `HERALD_AUTH_*` settings make the gateway ask your app who is logged in.",
-	"Preferences":            "These settings describe the kinds of notification that users can choose from, and let the gateway read preferences from your app.",
-	"Fallbacks and webhooks": "These settings control when Herald contacts users outside your app, and which events it reports to your backend.",
-	"Web Push":               "These settings are for push notifications to browsers.",
-	"Mobile push":            "This setting is for push notifications to your iOS and Android apps.",
-	"Email":                  "These settings connect the gateway to your mail server, and control how your emails look.",
-	"Process":                "These settings control how the gateway logs, handles connections and shuts down, and whether it serves the demo.",
-}
-
 var (
 	flagStart = regexp.MustCompile(`^ {2,6}(?:-\w, )? *(--[a-z][a-z-]*)(?:=(\S+))?(?:\s{2,}(.*))?$`)
 	variable  = regexp.MustCompile(`\s*\(\$([A-Z_]+)\)\.?$`)
@@ -121,12 +107,12 @@ func settingsPage(help string, defaults map[string]string) (string, error) {
 			b.WriteString(wrap("File: `"+m[1]+"`"+file[1]+file[2]+".", ""))
 			continue
 		}
-		if sectionIntros[flag.section] == "" {
-			return "", fmt.Errorf("%s is in no section of app.Sections and sectionIntros", m[1])
+		if flag.section == "" {
+			return "", fmt.Errorf("%s is in no section of app.Sections", m[1])
 		}
 		if flag.section != section {
 			section = flag.section
-			fmt.Fprintf(&b, "\n## %s\n\n%s", section, wrap(sectionIntros[section], ""))
+			fmt.Fprintf(&b, "\n## %s\n", section)
 		}
 		text := literal.ReplaceAllString(strings.TrimSuffix(flag.text, m[0]), "`$1$2`") + "."
 		fmt.Fprintf(&b, "\n### `%s`\n\n%s\n%s\n", m[1], wrap(text, ""), flagAndDefault(flag, defaults[flag.name]))

@@ -13,6 +13,7 @@ var settingsPreamble = []string{
 		"to the environment.",
 	"- **Durations** need a unit, as in `500ms`, `25s`, `1h30m`, `7d` or `2w`. You can also use months and " +
 		"years: `6mo` is 180 days, and `1y` is 365 days.",
+	"- **Rates** are a number and a period. For example, `1000/1m` means 1,000 a minute.",
 	"- **Switches** are turned on with `on`, `true`, `yes` or `1`, and off with `off`, `false`, `no` or `0`.",
 	"- **An empty variable** is the same as one that isn't set.",
 	"- **Whitespace** around a value is removed. Secrets are the exception: only a line break at the end is " +
