@@ -24,7 +24,7 @@ const markdownFiles = new Set(fs.readdirSync(docs, { recursive: true, encoding: 
 markdownFiles.add(path.join(source, 'CHANGELOG.md'));
 
 // Pages of earlier releases, which their messages and other people's links still name.
-const REDIRECTS = { audiences: 'topics', jwt: 'login' };
+const REDIRECTS = { audiences: 'topics', jwt: 'login', 'reference/older-releases': '../changelog' };
 
 /**
  * Returns the address of a file outside the manual, relative to the site's root unless it is in the repository.

@@ -31,7 +31,7 @@ var (
 	expiringFamily = keyschema.Declare(keyschema.Family{
 		Name: "user:{id}:logout1", Type: keyschema.String, Ends: keyschema.AfterTime, Life: markLife, Repaired: true,
 		OwnErase: true, // an erasure keeps it, because the user's tokens without iat would work again
-		Doc:      "cutoff of the user's last logout (Unix s), which also rejects tokens without `iat`; kept by an erasure; with a `+` in front, an erasure's cutoff, while nodes of the previous release run",
+		Doc:      "cutoff of the user's last logout (Unix s), which also rejects tokens without `iat`; kept by an erasure; with a `+` in front, an erasure's cutoff, while a node runs that reads only this key",
 		Shows: keyschema.Whole("loggedOutAt", func(fields map[string]string) (any, error) {
 			return keyschema.Time(keyschema.Number(fields[""]) * 1000), nil
 		}),

@@ -26,12 +26,13 @@ var (
 		Queue: "fallback", Pending: keyschema.Fallbacks,
 		Doc: "[fallbacks](fallbacks.md)",
 	})
+	// The next two queues can also hold fallbacks that releases before 0.13.0 have queued.
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback2", Pending: keyschema.Fallbacks,
-		Doc: "the timers of digests by email, Web Push or webhook, and fallbacks from earlier releases",
+		Doc: "the timers of digests by email, Web Push or webhook",
 	})
 	_ = delayed.Declare(delayed.Declaration{
 		Queue: "fallback3", Pending: keyschema.Fallbacks,
-		Doc: "the timers of digests on other channels, and fallbacks from earlier releases",
+		Doc: "the timers of digests on other channels",
 	})
 )

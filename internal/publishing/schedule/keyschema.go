@@ -31,7 +31,7 @@ var (
 	})
 	newerFamily = keyschema.Declare(keyschema.Family{
 		Name: "schedule:{shard}:due2", Type: keyschema.ZSet, Ends: keyschema.WhenEmpty, Pending: keyschema.Schedule,
-		Doc: "as `due`, for some ids that earlier releases have added",
+		Doc: "as `due`, but Herald adds no ids to it",
 	})
 	leaseFamily = keyschema.Declare(keyschema.Family{
 		Name: "schedule:{shard}:lease", Type: keyschema.String, Ends: keyschema.AfterTime, Housekeeping: true,

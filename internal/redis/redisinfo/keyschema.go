@@ -11,8 +11,9 @@ var (
 		Name: "herald:setback1:{<number>}", Type: keyschema.Hash, Ends: keyschema.AtErasure, Housekeeping: true,
 		Doc: "on each primary, the last loss of data that a node has handled, so that it pauses sending only once",
 	})
+	// Only earlier releases write this key.
 	_ = keyschema.Declare(keyschema.Family{
 		Name: "herald:pulse:{<number>}:<node…>", Type: keyschema.Hash, Ends: keyschema.AfterTime, Housekeeping: true,
-		Doc: "a node's counter on one primary, which only earlier releases write; 30 days",
+		Doc: "a node's counter on one primary, which Herald doesn't write; 30 days",
 	})
 )

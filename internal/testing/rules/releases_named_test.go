@@ -13,10 +13,10 @@ var (
 )
 
 // pagesAboutReleases may name a release. CONTRIBUTING.md does so for the release guard.
-var pagesAboutReleases = []string{"CHANGELOG.md", "CONTRIBUTING.md", "docs/upgrades.md", "docs/reference/older-releases.md"}
+var pagesAboutReleases = []string{"CHANGELOG.md", "CONTRIBUTING.md"}
 
 // The guides describe today's product.
-func TestOnlyTheUpgradeGuideAndChangelogNameReleases(t *testing.T) {
+func TestOnlyTheChangelogNamesReleases(t *testing.T) {
 	releases := map[string]bool{}
 	for _, match := range releaseHeading.FindAllStringSubmatch(document(t, "CHANGELOG.md"), -1) {
 		releases[match[1]] = true
@@ -33,7 +33,7 @@ func TestOnlyTheUpgradeGuideAndChangelogNameReleases(t *testing.T) {
 		for i, line := range strings.Split(document(t, name), "\n") {
 			for _, number := range dottedNumber.FindAllString(line, -1) {
 				if releases[number] {
-					t.Errorf("%s:%d names release %s: move that to docs/upgrades.md", name, i+1, number)
+					t.Errorf("%s:%d names release %s: move that to CHANGELOG.md", name, i+1, number)
 				}
 			}
 		}
