@@ -1,9 +1,3 @@
-// Package hub holds the open connections of this process: each user's sockets, what
-// each was sent, their pings, deadlines and close. It imports neither Redis nor
-// HTTP: messages come in through Cork.Deliver and Hub.Backfill, bytes go out through
-// each socket's Transport.
-//
-// Lock order: shard.mu, then user.mu, then Socket.mu, then wheel.mu.
 package hub
 
 import (

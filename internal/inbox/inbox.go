@@ -16,6 +16,34 @@
 // An import appends with ids that follow from the file alone, and only above the user's newest id, so a retry needs
 // no record of its own (import.lua). Its frames are quiet, which released clients already show
 // without a toast.
+//
+// Recalls, edits and changes of read state are not in the log. They are stored separately with their times, and a
+// connection that resumes gets them before any newer notifications.
+//
+// A publish does not touch the counters by workspace and kind. The next badge adds the new entries, and marks and
+// recalls subtract. If the counters' sum is not the unread count, they are counted again from an index of the log's
+// labels.
+//
+// # Terms
+//
+//   - Boxes is the store of all users' inboxes. In a script, box is one user's inbox, op is the current operation, and
+//     tell announces a change to the user's devices.
+//   - An item is what an inbox shows as one row, which is a notification or a group.
+//   - A mark records that one notification is read, unread, archived or gone, where the user's read position does not
+//     say so.
+//   - A hole records that notifications were removed on purpose, so that a client that lacks them has missed nothing.
+//   - The horizon is the oldest ID that is still within the retention. IDs are times in Unix ms.
+//   - A receipt records who has seen a notification, and what each channel did.
+//   - A sort is a type of record in a user's sorted set of changes, such as GROUP or HOLE. Each has its own range of
+//     scores, which span returns. inbox.lua lists them.
+//
+// Groups have these terms:
+//
+//   - The origin is the ID of a group's first event, which identifies the group while its item's ID changes.
+//   - A group stores, or holds, some of its events. It only counts the forgotten ones.
+//   - A class is the events of a group that have the same kind, fallback and urgency.
+//   - A planner is an event that has an entry in the queue of fallbacks. Later events of its class can share that entry.
+//   - An event is overtaken if a newer one came before its fallback was due.
 package inbox
 
 import (

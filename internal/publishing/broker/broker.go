@@ -16,6 +16,16 @@
 // until a minute after it has crashed. It subscribes through one random server. If that hangs, its
 // deliveries pause for about 0.5 s, or up to 2 s on an idle node. A node that finds no SSUBSCRIBE at
 // its start must be restarted after Redis is upgraded.
+//
+// # Terms
+//
+// docs/architecture.md explains the units of a publish, from a job to a row. In addition:
+//
+//   - A draft is a parsed notification that has no ID yet. In a script, n is the current row's notification.
+//   - The tail is the end of a frame, which Go encodes before the script runs.
+//   - A receipt is the result of a publish for one user.
+//   - A ticket lets a scheduled notification be published only once.
+//   - A copy is one user's notification from a broadcast.
 package broker
 
 import (

@@ -10,13 +10,15 @@ import (
 	"testing"
 )
 
-const architecture = "docs/architecture.md"
+// lockOrderFile has the lock order as the last section of its package comment.
+const lockOrderFile = "hub/doc.go"
 
 // Every mutex of the lock order exists.
 func TestLockOrderNamesMutexes(t *testing.T) {
-	named := regexp.MustCompile("`(\\w+)\\.(\\w+)`").FindAllStringSubmatch(section(document(t, architecture), "Lock order"), -1)
+	_, order, _ := strings.Cut(document(t, lockOrderFile), "\n// # Lock order\n")
+	named := regexp.MustCompile(`(\w+)\.(\w+)`).FindAllStringSubmatch(order, -1)
 	if len(named) < 2 {
-		t.Fatalf("the lock order of %s names %d mutexes", architecture, len(named))
+		t.Fatalf("the lock order of %s names %d mutexes", lockOrderFile, len(named))
 	}
 	mutexes := map[string]bool{}
 	eachFile(t, func(f *ast.File) {
@@ -39,16 +41,9 @@ func TestLockOrderNamesMutexes(t *testing.T) {
 	})
 	for _, m := range named {
 		if name := m[1] + "." + m[2]; !mutexes[name] {
-			t.Errorf("%s: the lock order names %s, which is no mutex of the code", architecture, name)
+			t.Errorf("%s: the lock order names %s, which is no mutex of the code", lockOrderFile, name)
 		}
 	}
-}
-
-// section returns the text under a heading of the second level.
-func section(text, heading string) string {
-	_, rest, _ := strings.Cut(text, "\n## "+heading+"\n")
-	body, _, _ := strings.Cut(rest, "\n## ")
-	return body
 }
 
 // eachFile visits the files of the program, without the load generator and test helpers.

@@ -115,10 +115,8 @@ func TestLinksAreMadeRelativeToTheReference(t *testing.T) {
 	}
 }
 
-var (
-	listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`)
-	settingFlag   = regexp.MustCompile(`(?m)^ {6}(--[a-z-]+)(?:.*\n {8,})*.*\(\$(\w+?)(?:_FILE)?\)\.\n`)
-)
+var listedCommand = regexp.MustCompile(`(?m)^  ([a-z]+)  +[A-Z]`)
+var settingFlag = regexp.MustCompile(`(?m)^ {6}(--[a-z-]+)(?:.*\n {8,})*.*\(\$(\w+?)(?:_FILE)?\)\.\n`)
 
 // commandHelps returns `gateway help`, and the help of each command that it lists except serve.
 func commandHelps(t *testing.T) string {
