@@ -26,8 +26,7 @@ func TestInstallingTheUnitsBoundsTheWaitForTheClock(t *testing.T) {
 	for name, guide := range map[string]struct{ page, command string }{
 		"one server": {"one-server.md", "install -m 755 gateway"},
 		"upgrade":    {"one-server-maintenance.md", "install --backup -m 755 gateway"},
-		"own Redis":  {"systemd.md", "install -m 755 bin/gateway"},
-		"nodes":      {"scale.md", "install -m 755 gateway"},
+		"own Redis":  {"systemd.md", "install -m 755 gateway"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

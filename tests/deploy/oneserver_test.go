@@ -59,12 +59,14 @@ func TestRunItOnOneServer(t *testing.T) {
 	s.expectInbox(later)
 
 	s.follow("Load the settings")
-	s.follow("1. Replace the data")
-	s.follow("2. Repair what has changed since the backup")
+	s.stop("herald-data")
+	s.followLink("backups.md", "1. Restore the file")
+	s.start("herald-data")
+	s.gateway.AwaitReady()
 	await.True(t, "sending is paused", func() bool {
 		return strings.Contains(s.gateway.Do("GET", "/health", "").Body, "a backup was restored")
 	})
-	s.follow("3. Resume sending")
+	s.followLink("backups.md", "4. Resume sending")
 	if inbox := s.expectInbox(first); strings.Contains(inbox, later) {
 		t.Errorf("the restore has kept a later notification: %s", inbox)
 	}
@@ -158,6 +160,22 @@ func (s *oneServer) follow(heading string) (out string) {
 		}
 	}
 	return out
+}
+
+// followLink runs the commands under a heading of another guide, to which the page sends its reader.
+func (s *oneServer) followLink(guide, heading string) {
+	s.t.Helper()
+
+	page, followed := s.page, s.followed
+	installed := strings.NewReplacer("scripts/run.sh", "gateway", "/var/backups/herald.rdb", "/var/backups/herald/herald.rdb")
+	s.page = s.local.Replace(installed.Replace(read(s.t, "../../docs/"+guide)))
+
+	s.follow(heading)
+	if s.followed == followed {
+		s.t.Fatalf("%s has no commands under %q", guide, heading)
+	}
+
+	s.page, s.followed = page, followed
 }
 
 // shell keeps exported variables from one call to the next.

@@ -37,7 +37,10 @@ func TestScaleOutKeepsEverything(t *testing.T) {
 
 	s.follow("1. Make a last backup")
 	s.follow("2. Load the backup into Redis")
+	s.followLink("redis.md", "Keep the data")
 	s.follow("3. Start the gateway on the new Redis")
+	s.followLink("systemd.md", "1. Install the gateway and its units")
+	s.followLink("systemd.md", "3. Start the service")
 	s.gateway.AwaitReady()
 	s.expectEverything()
 

@@ -125,7 +125,6 @@ var (
 	bareGateway = regexp.MustCompile(`(?m)(?:^|[\s(])gateway(?: |$)`)
 	interpreter = regexp.MustCompile(`(?m)^(?:node|python3) `)
 	listenFlag  = regexp.MustCompile(`--(?:admin-)?listen[ =](\S+:\d+)`)
-	caddySite   = regexp.MustCompile(`(?s)^caddy run .*\n(http://\S+) \{\n`)
 )
 
 // faultsOf returns what the blocks of one page do that a reader's terminals do not allow.
@@ -212,11 +211,6 @@ func runPage(t *testing.T, list []block) *reader {
 
 	r := newReader(t, addresses...)
 	r.mail = mail
-
-	if slices.ContainsFunc(list, func(b block) bool { return caddySite.MatchString(b.text) }) {
-		// Caddy saves its configuration, which must not replace that of whoever runs the tests.
-		r.shim("caddy", `XDG_CONFIG_HOME="$TMPDIR" XDG_DATA_HOME="$TMPDIR" exec "`+redistest.Require(t, "caddy")+`" "$@"`)
-	}
 
 	for _, b := range list {
 		if b.notRun != "" {
@@ -326,8 +320,6 @@ func (r *reader) start(b block) {
 		url = "http://" + m[1] + "/health/ready"
 	} else if m := regexp.MustCompile(`http\.server --bind (\S+) .* (\d+)\n`).FindStringSubmatch(text); m != nil {
 		url = "http://" + m[1] + ":" + m[2] + "/"
-	} else if m := caddySite.FindStringSubmatch(text); m != nil {
-		url = m[1] + "/health/ready"
 	}
 
 	r.startServer(b, url, http.StatusOK)
