@@ -140,6 +140,8 @@ func (c *oneContainer) docker(line string) string {
 		return ""
 	case line == "docker cp herald:/tmp/herald.rdb .":
 		return c.shell("cp copy.rdb herald.rdb", nil, false)
+	case line == "docker cp herald:/tmp/herald.jsonl .":
+		return c.shell("cp copy.jsonl herald.jsonl", nil, false)
 	case strings.HasPrefix(line, "docker "):
 		c.t.Fatalf("this test does not know %q", line)
 	}

@@ -35,8 +35,8 @@ var envFiles = []string{
 		"| `NAME=\"value\"` | Keeps the quotes | Removes the quotes | Removes the quotes |\n" +
 		"| `NAME=value # comment` | Keeps the comment | Keeps the comment | Removes the comment |\n" +
 		"| `NAME=${OTHER}` | Doesn't expand it | Doesn't expand it | Expands it |",
-	"The gateway warns you when a value seems to contain such quotes, comments or references, but it never " +
-		"changes a secret. It rejects a secret that consists only of `${NAME}`.",
+	"The exception is a file for systemd that you also load into a shell, where a value with spaces needs double quotes.",
+	"The gateway warns you when a value seems to contain such quotes, comments or references, but it never changes a secret. It rejects a secret that consists only of `${NAME}`.",
 	"The gateway itself expands variables only in listen addresses, as in `HERALD_LISTEN=:$PORT`. It doesn't " +
 		"use `PORT`, `REDIS_HOST` or similar variables that hosting platforms set, and only warns you that they " +
 		"have no effect.",
