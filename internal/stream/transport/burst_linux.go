@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Burst writes to many connections with one system call (io_uring); docs/tuning.md says what that
-// saves. Where the kernel refuses io_uring, as in most containers, Add returns false. A Burst is for
+// Burst writes to many connections with one system call (io_uring); docs/tuning.md says when that
+// helps. Where the kernel refuses io_uring, as in most containers, Add returns false. A Burst is for
 // one goroutine at a time. The race detector does not see its writes, so there it has none.
 type Burst struct {
 	ring   *ring // nil: refused
