@@ -1,5 +1,5 @@
 #!/bin/sh
-# suite.sh quick|flakes|installing|test|race|releases|integration: the tests of those targets of make, and of the stages
+# suite.sh quick|flakes|installing|long|test|race|releases|integration: the tests of those targets of make, and of the stages
 # of .ci/run. `suite.sh compile` builds what the stages race and releases need.
 #
 # `make test` tells a newcomer that the whole product works. Of the end-to-end tests it has only the tour below,
@@ -47,6 +47,9 @@ tour='CommandsOfTheDocuments|TwoNodesDeliverEverythingOnceInOrderByteForByte_Rac
 tour="$tour|InboxShowsWhatArrives|PreferencesPanel|PushInABrowser|TeamAppShowsItsEmail"
 # Like tests/install, this compiles the whole gateway once more, as for production.
 optimized='ImageRunsAlone'
+# These mostly keep other programs busy: the builders of the site and of two apps, and the benchmarks' loads.
+long='IntegrationSite|IntegrationProductionBuilds|NodesWritesCosts|PairAlternatesTheGateways|LoadsCountInstructions'
+long="$long|(Broadcast|Cost|Data|Flood|IntegrationComment)Loads?[A-Z].*|(Integration)?ShardsMeasures.*"
 # The other packages take long to compile, and -short skips nearly all of their tests.
 quick="$packages ./internal/testing/rules"
 short='-test.short -test.skip=^TestIntegration'
@@ -92,6 +95,9 @@ race)
 installing)
 	scripts/gotest.sh "$plain ./tests/install" "$plain -run ^Test($optimized)$ ./tests/deploy"
 	;;
+long)
+	scripts/gotest.sh "$plain -run ^Test($long)$ ./tests/e2e ./loadtest"
+	;;
 releases)
 	scripts/gotest.sh \
 		"$plain ./tests/release" \
@@ -101,12 +107,12 @@ integration)
 	others="./loadtest ./tests/year ./tests/box ./tests/messaging ./tests/waiting ./tests/isolation ./tests/live ./tests/channels ./tests/gitea ./tests/deploy ./tests/model ./scripts"
 
 	TIMEOUT=${TIMEOUT:-60m} scripts/gotest.sh \
-		"$plain -p 3 -skip ^Test($tour|$optimized)$|ARelease([^d]|$) ./tests/e2e ./tests/simulation ./tests/model/site $others" \
+		"$plain -p 3 -skip ^Test($tour|$optimized|$long)$|ARelease([^d]|$) ./tests/e2e ./tests/simulation ./tests/model/site $others" \
 		"$plain -p 3 -run ^TestIntegration ./tests/sdk ./web $gateways" \
 		"$plain -skip ^TestIntegration|ARelease ./tests/chaos"
 
 	echo "the model tests on Valkey:"
 	REDIS_SERVER=valkey-server scripts/gotest.sh "$plain -p 2 -run ^TestModel$|AudiencesFollowTheModel ./internal/inbox ./tests/model"
 	;;
-*) echo "usage: $0 quick|flakes|installing|test|race|releases|integration|compile" >&2 && exit 2 ;;
+*) echo "usage: $0 quick|flakes|installing|long|test|race|releases|integration|compile" >&2 && exit 2 ;;
 esac

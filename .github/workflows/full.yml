@@ -23,6 +23,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make race
       - run: make installing
+      - run: make long
       - run: make chart
       - if: failure()
         uses: actions/upload-artifact@v7
