@@ -14,7 +14,7 @@
 // What a channel cannot take at once waits in the channel's queue (turn.go), and what comes in quiet hours
 // until they end (quiet.go).
 //
-// Fallbacks with a digest are collected in a window, and sent in one message when it closes (window.go).
+// Fallbacks with a digest are collected in a window, and sent in one message when it closes (window.go and close.go).
 //
 // Such a fallback joins the window, adds the window's timer to the queue, and only then ends. Both
 // steps are idempotent, so no transaction has to span slots. The timer seals the window before the

@@ -138,20 +138,11 @@ func (f *Fallback) shortenPauseWindows(ctx context.Context, userID string) (foun
 	return true, err
 }
 
-// releaseOtherWorkspaces makes the other main windows of the user's pause due too, if this one is a summary by age.
-func (s *summary) releaseOtherWorkspaces(ctx context.Context) error {
-	if !sendpolicy.IsSummaryDue(s.items) {
-		return nil
-	}
-
-	return s.releaseMainWindows(ctx)
-}
-
-// holdAgain moves the notifications that the pause still holds to its next window. If another workspace's summary has
-// marked this window since it was read, it releases them there.
-func (s *summary) holdAgain(ctx context.Context) error {
-	err := s.rejoin(ctx, s.held)
-	if err != nil || len(s.held) == 0 || s.state.Pause != digests.UntilEnd {
+// leave moves notifications to other windows. If the pause still holds them, but another workspace's summary has marked
+// this window since it was read, it releases them in their new window.
+func (s *summary) leave(ctx context.Context, verdicts []*sendpolicy.Verdict) error {
+	err := s.rejoin(ctx, verdicts)
+	if err != nil || s.state.Pause != digests.UntilEnd || !verdicts[0].HeldByPause {
 		return err
 	}
 
@@ -160,13 +151,13 @@ func (s *summary) holdAgain(ctx context.Context) error {
 		return err
 	}
 
-	return s.releaseMainWindows(ctx)
+	return s.releaseOtherWorkspaces(ctx)
 }
 
-// releaseMainWindows marks the other main windows of the user's pause as summaries, and makes them due. One of them may
-// be closing right now, and hand its notifications to a new window. So sealed windows are marked too (see holdAgain),
+// releaseOtherWorkspaces marks the other main windows of the user's pause as summaries, and makes them due. One of them
+// may be closing right now, and hand its notifications to a new window. So sealed windows are marked too (see leave),
 // and the windows are read again until all have the mark.
-func (s *summary) releaseMainWindows(ctx context.Context) error {
+func (s *summary) releaseOtherWorkspaces(ctx context.Context) error {
 	needsNoMark := func(w *digests.LiveWindow) bool {
 		return w.Pause != digests.UntilEnd || w.Summary || w.Window == s.stored()
 	}

@@ -43,6 +43,8 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 		return m, false, nil
 	}
 
+	slices.SortFunc(s.items, sendpolicy.NewestFirst)
+
 	if err := s.claimStored(ctx); err != nil {
 		return m, false, err
 	}

@@ -86,7 +86,7 @@ func (s *summary) review(ctx context.Context) (mayEnd bool, _ error) {
 	unrecorded, err := s.f.unrecorded(ctx, s.f.oldItems(s.skipped), "", time.Now().Add(-s.f.sources.KeptFor()/2))
 	s.f.recordSkipped(ctx, unrecorded, s.receivers)
 
-	return len(s.items)+len(s.held) == 0, err
+	return len(s.items) == 0, err
 }
 
 // failOutlived records a failure for each item of the verdicts whose message the retention has ended. It must run

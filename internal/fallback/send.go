@@ -24,10 +24,10 @@ func (f *Fallback) reach(ctx context.Context, t *task, verdicts []*sendpolicy.Ve
 		m := f.single(t, v)
 		var queued bool
 		var err error
-		switch {
-		case v.Reason == sendpolicy.InDigest:
+		switch move := sendpolicy.NextForEntry(v); {
+		case move.Kind == sendpolicy.Join:
 			reached = true
-		case v.Action == delivery.Wait:
+		case move.Kind == sendpolicy.Postpone:
 			err = m.postpone(ctx)
 			reached = true
 		case m.ch.inLine():

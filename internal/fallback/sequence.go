@@ -8,7 +8,6 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/delivery/digests"
 	"herald/internal/fallback/sendpolicy"
-	"herald/internal/notify"
 )
 
 // Some notifications need a message of their own (sendpolicy.Item.Alone), even if they have waited for a digest. They
@@ -18,8 +17,6 @@ import (
 //
 // A user's invitations and required texts share one sequence on each channel, in the lane digests.InOrder. A digest's
 // other emails with attachments are carried to a sequence of their own.
-
-func goesAlone(v *sendpolicy.Verdict) bool { return v.Alone }
 
 // retryInOrder moves a single message that must keep its order to the lane digests.InOrder after a failed attempt, so
 // that later ones wait behind it. It reports whether it has moved the message. Resends and important messages have no
@@ -55,72 +52,6 @@ func (s *summary) gatherOldest(ctx context.Context) (bool, error) {
 	return len(s.items) == 1 && s.items[0].Alone && s.items[0].Action == delivery.Send, err
 }
 
-// passToOrderedLane moves the notifications that need a message of their own to the lane digests.InOrder, if one of
-// them must keep its order. It leaves them here if they go out despite the user's quiet hours or pause, because that
-// lane would hold them.
-func (s *summary) passToOrderedLane(ctx context.Context) error {
-	loners := slices.DeleteFunc(slices.Clone(s.items), func(v *sendpolicy.Verdict) bool { return !v.Alone })
-	ordered := slices.DeleteFunc(slices.Clone(loners), func(v *sendpolicy.Verdict) bool { return !v.Ordered })
-	isQuiet := func(v *sendpolicy.Verdict) bool { return v.Postpones() }
-	ignoresQuiet := slices.ContainsFunc(ordered, isQuiet) && !sendpolicy.MustWait(ordered)
-
-	if len(ordered) == 0 || ignoresQuiet || s.paused {
-		return nil
-	}
-
-	for _, v := range loners {
-		v.Lane = digests.InOrder
-	}
-
-	s.items = slices.DeleteFunc(s.items, goesAlone)
-	slices.Reverse(loners)
-
-	return s.rejoin(ctx, loners)
-}
-
-// sequenceDelay returns for how long a window of the lane digests.InOrder must put off its next message, or 0. When
-// quiet hours have just ended, the digests that have waited too go first. And a newcomer may have closed the window
-// before the retry of a message that retryInOrder has moved there.
-func (s *summary) sequenceDelay() time.Duration {
-	next := sendpolicy.NextInSequence(s.items, false)
-
-	switch {
-	case !s.state.InOrder || next == nil:
-		return 0
-	case s.ch.turn != nil && s.ch.turn.Ready != 0:
-		return digests.InOrder.Length
-	default:
-		return next.RetryIn()
-	}
-}
-
-// setAsideLoners removes from s.items the notifications that need a message of their own, and cannot have it now. Only
-// a sequence sends such a message, because the flood limit applies to it. It returns the notifications that the
-// caller must carry to a new sequence.
-func (s *summary) setAsideLoners() (toCarry []notify.ID) {
-	sendNow := slices.DeleteFunc(slices.Clone(s.items), goesAlone)
-	next := sendpolicy.NextInSequence(s.items, s.state.Continued)
-
-	if len(sendNow) == 0 && s.state.InSequence() && next != nil {
-		sendNow = []*sendpolicy.Verdict{next}
-	}
-
-	// A sequence keeps the rest, except for flooded files, which every exempt one would have to pass again. A flooded
-	// invitation must stay, so the other flooded files then stay too. Otherwise they could overtake it.
-	keepsFlooded := slices.ContainsFunc(s.items, func(v *sendpolicy.Verdict) bool { return v.Ordered && v.Flooded })
-
-	for _, v := range s.items {
-		stays := s.state.InOrder || (s.state.Continued && (keepsFlooded || !v.Flooded))
-		if v.Alone && !stays && !slices.Contains(sendNow, v) {
-			toCarry = append(toCarry, v.ID)
-		}
-	}
-
-	s.items = sendNow
-
-	return toCarry
-}
-
 // closeLater makes a sequence or a continued digest close again after a delay, without having sent anything.
 func (s *summary) closeLater(ctx context.Context, after time.Duration) error {
 	s.f.recordSkipped(ctx, s.skipped, s.receivers)
@@ -132,11 +63,7 @@ func (s *summary) closeLater(ctx context.Context, after time.Duration) error {
 // advance takes the skipped and the given notifications out of a sequence or a continued digest. If others are left,
 // the window closes again after the given delay.
 func (s *summary) advance(ctx context.Context, finished []*sendpolicy.Verdict, after time.Duration) error {
-	var ids []notify.ID
-	for _, v := range slices.Concat(finished, s.skipped) {
-		ids = append(ids, v.ID)
-	}
-
+	ids := idsOf(slices.Concat(finished, s.skipped))
 	target := unusedWindowID(nowOf(s.entry))
 	state := s.state
 

@@ -23,9 +23,10 @@ type summary struct {
 	message
 	repeats bool // the message has been sent before, or stored by its channel
 	retried bool // an attempt has failed
-	paused  bool // the user has paused notifications, so whatever is sent is exempt from that
+	paused  bool // see sendpolicy.Move.Paused
+	locked  bool // this timer holds the window's lock
 	skipped []*sendpolicy.Verdict
-	held    []*sendpolicy.Verdict // by the user's pause
+	again   time.Duration // when the timer must fire again; 0 if it need not
 
 	list func(context.Context, []*sendpolicy.Candidate) error // if set, it gets the candidates, and nothing is decided
 }
@@ -50,10 +51,9 @@ func (s *summary) gather(ctx context.Context, followed map[string]digests.Member
 	mayGrow := func(v *sendpolicy.Verdict) bool { return v.Group != nil || v.Series != nil }
 	s.items = slices.DeleteFunc(s.items, mayGrow)
 	s.skipped = slices.DeleteFunc(s.skipped, mayGrow)
-	s.held = slices.DeleteFunc(s.held, mayGrow)
 
 	judged := map[notify.ID]bool{}
-	for _, v := range slices.Concat(s.items, s.skipped, s.held) {
+	for _, v := range slices.Concat(s.items, s.skipped) {
 		judged[v.ID] = true
 	}
 	members = slices.DeleteFunc(members, func(m digests.Member) bool { return judged[m.ID] })
@@ -87,14 +87,14 @@ func (s *summary) gatherNewest(ctx context.Context, state digests.State) error {
 		if err := s.gather(ctx, followed); err != nil {
 			return err
 		}
-		for _, it := range slices.Concat(s.items, s.held) {
+		for _, it := range s.items {
 			content, _ := delivery.Message{Frame: it.Frame}.Content()
 			delete(state.Groups, content.CollapseKey)
 		}
 	}
 }
 
-// add adds the verdicts on some cases to items, held or skipped.
+// add adds the verdicts on some cases to items or skipped.
 func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error {
 	if s.list != nil {
 		return s.list(ctx, cases)
@@ -103,83 +103,34 @@ func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error 
 	verdicts, err := s.f.sources.Decide(ctx, cases...)
 	needed, skipped := sendpolicy.Split(verdicts)
 
-	needed = slices.Concat(s.items, s.held, needed)
-	sendpolicy.ReleaseSummary(needed)
-	if s.state.InOrder {
-		sendpolicy.HoldBehindFlooded(needed)
-	}
-
-	s.items = nil
-	s.held = nil
-
-	for _, v := range needed {
-		s.paused = v.Recipient != nil && !v.Recipient.PauseEnd().IsZero()
-
-		if v.HeldByPause {
-			s.held = append(s.held, v)
-		} else {
-			s.items = append(s.items, v)
-		}
-	}
-
+	s.items = append(s.items, needed...)
 	s.skipped = append(s.skipped, skipped...)
-	slices.SortFunc(s.items, func(a, b *sendpolicy.Verdict) int { return cmp.Compare(b.ID, a.ID) })
+	sendpolicy.Reconcile(s.state, s.items)
 
 	return cmp.Or(err, s.f.failOutlived(ctx, skipped, s.receivers, s.state))
 }
 
-// leaveBehind moves the notifications that sendpolicy.LeaveBehind selects to a new window.
-func (s *summary) leaveBehind(ctx context.Context) error {
-	var moving []*sendpolicy.Verdict
-	s.items, moving = sendpolicy.LeaveBehind(s.items)
-	slices.Reverse(moving)
-
-	return s.rejoin(ctx, moving)
-}
-
-// splitByWorkspace keeps a custom channel's message from covering several workspaces, because the app may send it through
-// one customer's account. Only release 0.13.0 and earlier ones fill a window like that. The notifications move to their
-// workspaces' windows, and those without a workspace stay. Notifications that are sent alone stay too.
-func (s *summary) splitByWorkspace(ctx context.Context) error {
-	shared := slices.DeleteFunc(slices.Clone(s.items), goesAlone)
-	mixed := slices.ContainsFunc(shared, func(v *sendpolicy.Verdict) bool { return v.Labels.Workspace != shared[0].Labels.Workspace })
-
-	if !s.ch.Custom || !mixed {
-		return nil
+// sendToEach makes an attempt for each receiver. It returns those that need another, and sets s.again to the longest
+// pause that one of them needs.
+func (s *summary) sendToEach(ctx context.Context) (waiting []string, _ error) {
+	if len(s.items) == 0 {
+		return nil, nil
 	}
 
-	moves := func(v *sendpolicy.Verdict) bool { return !v.Alone && v.Labels.Workspace != "" }
-
-	var moving []*sendpolicy.Verdict
-	for _, v := range slices.Backward(s.items) {
-		if moves(v) {
-			v.Lane = digests.Lane{Workspace: v.Labels.Workspace, Length: time.Second}
-			moving = append(moving, v)
-		}
-	}
-
-	s.items = slices.DeleteFunc(s.items, moves)
-
-	return s.rejoin(ctx, moving)
-}
-
-// sendToEach makes an attempt for each receiver. It returns those that need another, and the longest pause that one
-// of them needs.
-func (s *summary) sendToEach(ctx context.Context, first bool) (waiting []string, again time.Duration, _ error) {
 	for _, receiver := range s.receivers {
 		r, err := s.send(ctx, receiver)
-		if err != nil && first && !s.state.InOrder {
-			return nil, 0, err
+		if err != nil && !s.locked {
+			return nil, err
 		} else if err != nil { // the other receivers must not get it twice, and the lock must be released
 			s.f.warnDelayed(err)
 			r.later = []retry{{s.ch.Name, receiver, retryPause}}
 		}
 		for _, later := range r.later {
-			waiting, again = append(waiting, later.receiver), max(again, later.after)
+			waiting, s.again = append(waiting, later.receiver), max(s.again, later.after)
 		}
-		if first && !r.reached && len(r.later) == 0 {
+		if !s.retried && !r.reached && len(r.later) == 0 {
 			s.f.counts[unreached].Add(1)
 		}
 	}
-	return waiting, again, nil
+	return waiting, nil
 }

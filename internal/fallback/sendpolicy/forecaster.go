@@ -50,16 +50,15 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 
 	// The sender looks at a postponed message again only when the quiet hours end. A pause cannot hold it earlier.
 	isQuiet := func(v *Verdict) bool { return v.unheld.Reason == delivery.QuietHours }
-	if m.next.Equal(p.now) && m.Due.IsZero() && MustWait(needed) && slices.ContainsFunc(needed, isQuiet) {
+	if m.next.Equal(p.now) && m.Due.IsZero() && mustWait(needed) && slices.ContainsFunc(needed, isQuiet) {
 		ignorePause(needed)
 	}
 
-	ReleaseSummary(needed)
-	if m.Window != nil && m.Window.InOrder {
-		HoldBehindFlooded(needed)
+	if m.Window != nil {
+		Reconcile(m.Window.State, needed)
 	}
 
-	if slices.ContainsFunc(needed, IsHeldByPause) {
+	if slices.ContainsFunc(needed, isHeldByPause) {
 		needed = p.holdForPause(m, needed, candidateOf)
 		if len(needed) == 0 {
 			return true
@@ -71,11 +70,11 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 	}
 
 	first := needed[0]
-	waits := MustWait(needed)
+	waits := mustWait(needed)
 	inSequence := m.onlyLoners || (m.Window != nil && m.Window.InOrder)
 
 	if inSequence && !waits {
-		first = NextInSequence(needed, m.onlyLoners)
+		first = nextInSequence(needed, m.onlyLoners)
 	}
 
 	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
@@ -130,12 +129,13 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 // in the digest.
 func (p *forecaster) seal(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
 	m.Window.Open = false
-	if IsSummaryDue(needed) {
+	if isSummaryDue(needed) {
 		p.closePause(m.next, 0)
 	}
 
-	staying, moving := LeaveBehind(needed)
+	moving, staying := partition(needed, staysBehind)
 	for _, v := range moving {
+		v.Lane = nextDigestLane(v)
 		p.joinWindow(m, candidateOf[v], v)
 	}
 
@@ -179,9 +179,6 @@ func (p *forecaster) countMessage(c *Candidate, v *Verdict, key sendcontrol.Mess
 	}
 }
 
-// IsHeldByPause reports whether the user's pause holds a verdict's message.
-func IsHeldByPause(v *Verdict) bool { return v.HeldByPause }
-
 // holdForPause moves the candidates that the user's pause holds into a digest window that waits for the pause to end.
 // It returns the verdicts that the pause does not hold.
 func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
@@ -207,7 +204,7 @@ func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidat
 
 	p.closePause(m.next, p.limits.Count)
 
-	return slices.DeleteFunc(needed, IsHeldByPause)
+	return slices.DeleteFunc(needed, isHeldByPause)
 }
 
 // closePause simulates how the windows of a pause close at the given time if they hold at least minCount notifications.
@@ -446,7 +443,7 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		}
 		f.Final = f.Action == delivery.Skip && (f.Reason == it.Met || f.Reason == delivery.Removed || it.Discarded || it.Stopped || it.Unserved)
 
-		if !latest(f.Due, f.Closes).After(p.now) || (c.State.InOrder && v.RetryIn() > 0) {
+		if !latest(f.Due, f.Closes).After(p.now) || (c.State.InOrder && v.retryIn(p.now) > 0) {
 			f.Retry = c.failedAttempt()
 		}
 		if m.Window != nil {

@@ -119,10 +119,10 @@ func (s *FactLoader) loadHeldInvitations(ctx context.Context, c *Candidate, it *
 	return nil
 }
 
-// HoldBehindFlooded takes the verdicts of a window in the lane digests.InOrder. If the flood limit holds an invitation,
+// holdBehindFlooded takes the verdicts of a window in the lane digests.InOrder. If the flood limit holds an invitation,
 // it makes the workspace's later invitations wait too, unless they are exempt from the limit. They may have another
 // kind, which the limit counts separately.
-func HoldBehindFlooded(verdicts []*Verdict) {
+func holdBehindFlooded(verdicts []*Verdict) {
 	oldest := map[string]*Verdict{}
 
 	for _, v := range verdicts {
@@ -144,10 +144,10 @@ func HoldBehindFlooded(verdicts []*Verdict) {
 	}
 }
 
-// NextInSequence takes the verdicts of a window that sends one message at a time, and returns the oldest one that may
+// nextInSequence takes the verdicts of a window that sends one message at a time, and returns the oldest one that may
 // be sent now. It returns nil if all of them must wait. In the sequence of one digest, an urgent invitation takes the
 // earlier ones with it, as an urgent notification does with the rest of its digest.
-func NextInSequence(verdicts []*Verdict, ofDigest bool) (next *Verdict) {
+func nextInSequence(verdicts []*Verdict, ofDigest bool) (next *Verdict) {
 	for _, v := range verdicts {
 		if v.Action == delivery.Send && (next == nil || v.ID < next.ID) {
 			next = v
@@ -163,9 +163,9 @@ func NextInSequence(verdicts []*Verdict, ofDigest bool) (next *Verdict) {
 	return next
 }
 
-// RetryIn returns for how long the message must still wait after a failed attempt, or 0.
-func (v *Verdict) RetryIn() time.Duration {
+// retryIn returns for how long the message must still wait after a failed attempt, or 0.
+func (v *Verdict) retryIn(now time.Time) time.Duration {
 	d, _ := waitingRecord(v.Receipt, v.Channel.Name)
 
-	return max(0, time.Until(time.UnixMilli(d.RetryAt)))
+	return max(0, time.UnixMilli(d.RetryAt).Sub(now))
 }

@@ -90,16 +90,8 @@ func (c *Candidate) applyPause(v *Verdict, due ...*Item) {
 	v.Lane.Workspace = c.workspace
 }
 
-// ReleaseSummary takes all verdicts of a digest window that are not skipped. If one of them has been held for so long
-// that a summary is due, it changes them so that the pause holds none.
-func ReleaseSummary(needed []*Verdict) {
-	if IsSummaryDue(needed) {
-		ignorePause(needed)
-	}
-}
-
-// IsSummaryDue reports whether the user's pause has held one of the verdicts for so long that a summary is due.
-func IsSummaryDue(needed []*Verdict) bool {
+// isSummaryDue reports whether the user's pause has held one of the verdicts for so long that a summary is due.
+func isSummaryDue(needed []*Verdict) bool {
 	return slices.ContainsFunc(needed, func(v *Verdict) bool { return v.overdue })
 }
 

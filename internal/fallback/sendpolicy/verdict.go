@@ -15,11 +15,12 @@
 // them. "Adding a rule" in docs/architecture.md
 // lists the other places that it must change.
 //
-// FactLoader.Forecast repeats step 4 with a later clock, so a forecast follows the same rules as the sender.
+// When a window closes, the planner (plan.go) turns the verdicts of its notifications into moves, such as sealing the
+// window or sending its digest. FactLoader.Forecast repeats step 4 with a later clock, so a forecast follows the same
+// rules as the sender.
 package sendpolicy
 
 import (
-	"slices"
 	"time"
 
 	"herald/internal/delivery"
@@ -162,41 +163,5 @@ func (c *Candidate) Decide() []*Verdict {
 
 // Split separates the verdicts that send or wait from the verdicts that skip.
 func Split(verdicts []*Verdict) (needed, skipped []*Verdict) {
-	for _, v := range verdicts {
-		if v.Action == delivery.Skip {
-			skipped = append(skipped, v)
-		} else {
-			needed = append(needed, v)
-		}
-	}
-
-	return needed, skipped
-}
-
-// MustWait reports whether a message with these verdicts must wait. If one of a digest's notifications may be sent now,
-// for example because it is urgent, the whole digest is sent.
-func MustWait(needed []*Verdict) bool {
-	return len(needed) > 0 && !slices.ContainsFunc(needed, func(v *Verdict) bool { return v.Action == delivery.Send })
-}
-
-// LeaveBehind takes the verdicts of a digest. If an urgent or locked notification sends it, that must not take along
-// what the user may have muted in the app, or what the user's pause would skip if quiet hours did not hold it. Those
-// verdicts get the lane of a new window. Notifications that are sent alone stay, because each is judged by itself.
-func LeaveBehind(needed []*Verdict) (staying, moving []*Verdict) {
-	if MustWait(needed) {
-		return needed, nil
-	}
-
-	for _, v := range needed {
-		isPaused := v.Paused && v.Action == delivery.Wait && !v.Channel.Scheduled
-		if v.Alone || (!v.AwaitsApp && !isPaused) {
-			staying = append(staying, v)
-			continue
-		}
-
-		v.Lane = digests.Lane{Workspace: v.workspace, Length: time.Second}
-		moving = append(moving, v)
-	}
-
-	return staying, moving
+	return partition(verdicts, func(v *Verdict) bool { return v.Action != delivery.Skip })
 }
