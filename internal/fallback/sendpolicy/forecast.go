@@ -67,7 +67,6 @@ type PendingMessage struct {
 
 	next       time.Time
 	quietUntil time.Time
-	onlyLoners bool // the window's digest has been sent, and its other notifications go out one at a time
 }
 
 // maxSteps limits the decisions that a forecast simulates for each candidate, on average. A message that is still

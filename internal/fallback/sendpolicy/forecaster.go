@@ -29,13 +29,35 @@ type forecaster struct {
 
 // step simulates the sender's next decision about a message, and reports whether the message is finished.
 func (p *forecaster) step(m *PendingMessage) (ended bool) {
+	needed := p.decide(m)
+	if len(needed) == 0 {
+		return !p.keepPostponed(m)
+	}
+
+	for len(needed) > 0 {
+		move := NextForEntry(needed[0])
+		if m.Window != nil { // a forecast assumes that the channel is free, and that no other timer runs
+			move = Next(Window{State: m.Window.State, Ready: true, Locked: true}, needed, m.next)
+		}
+
+		if p.awaitsRetry(m, move) || p.apply(m, move) {
+			return false
+		}
+
+		needed = move.Rest
+	}
+
+	return true
+}
+
+// decide records the forecasts of what the message's next decision skips, and returns the other verdicts.
+func (p *forecaster) decide(m *PendingMessage) []*Verdict {
 	var all []*Verdict
-	candidateOf := map[*Verdict]*Candidate{}
 
 	for _, c := range m.Candidates {
 		for _, v := range p.advance(m, c).Decide() {
+			v.candidate = c
 			all = append(all, v)
-			candidateOf[v] = c
 		}
 
 		if c.Trigger == EntryDue {
@@ -45,7 +67,7 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 
 	needed, skipped := Split(all)
 	for _, v := range skipped {
-		p.recordForecast(m, candidateOf[v], v)
+		p.recordForecast(m, v)
 	}
 
 	// The sender looks at a postponed message again only when the quiet hours end. A pause cannot hold it earlier.
@@ -58,108 +80,111 @@ func (p *forecaster) step(m *PendingMessage) (ended bool) {
 		Reconcile(m.Window.State, needed)
 	}
 
-	if slices.ContainsFunc(needed, isHeldByPause) {
-		needed = p.holdForPause(m, needed, candidateOf)
-		if len(needed) == 0 {
+	return needed
+}
+
+// awaitsRetry reports whether the sender will not get to a move before the retry of a failed attempt. If so, it moves
+// the message's next decision to that time.
+func (p *forecaster) awaitsRetry(m *PendingMessage, move Move) bool {
+	mayHaveFailed := m.firstDecisionAt(p.now).Equal(p.now) || (m.Window != nil && m.Window.InSequence())
+	if !mayHaveFailed || len(move.Verdicts) == 0 || (move.Kind != Send && move.Kind != Postpone) {
+		return false
+	}
+
+	retry := time.UnixMilli(move.Verdicts[0].candidate.failedAttempt().RetryAt)
+	if !retry.After(m.next) {
+		return false
+	}
+
+	m.next = retry
+
+	return true
+}
+
+// apply carries out a move in memory, and reports whether the message then waits for another decision.
+func (p *forecaster) apply(m *PendingMessage, move Move) (waits bool) {
+	switch move.Kind {
+	case Join, Merge:
+		for _, v := range move.Verdicts {
+			p.joinWindow(m, v)
+		}
+
+		if move.Verdicts[0].HeldByPause {
+			p.closePause(m.next, p.limits.Count)
+		}
+
+	case Seal:
+		m.Window.Open = false
+		if move.Summary {
+			p.closePause(m.next, 0)
+		}
+
+	case Delay:
+		m.next = m.next.Add(move.After)
+
+		for _, v := range move.Verdicts { // only a delay by the flood limit has verdicts
+			m.Window.Closes = m.next.UnixMilli()
+			cmp.Or(v.candidate.digest, m).Window.Closes = m.Window.Closes
+			v.candidate.flooded = v.Alone
+		}
+
+		return true
+
+	case Postpone:
+		until := slices.MaxFunc(move.Verdicts, func(a, b *Verdict) int { return a.Until.Compare(b.Until) }).Until
+		if until.After(m.next) && m.next.Sub(m.firstDecisionAt(p.now)) < delivery.LongestWait {
+			m.next = until
+			m.quietUntil = until
+
 			return true
 		}
+
+		// The quiet hours last all day, so the message can never be sent.
+		p.conclude(m, move.Verdicts, delivery.Decision{Action: delivery.Skip, Reason: delivery.GivenUp})
+
+	case Send, Carry:
+		p.conclude(m, move.Verdicts, delivery.Decision{Action: delivery.Send})
+		p.countMessage(move.Verdicts, m.next)
+		p.carry(m, move)
+
+		return move.Advances && len(move.Rest) > 0
 	}
 
-	if len(needed) == 0 {
-		return !p.keepPostponed(m)
-	}
-
-	first := needed[0]
-	waits := mustWait(needed)
-	inSequence := m.onlyLoners || (m.Window != nil && m.Window.InOrder)
-
-	if inSequence && !waits {
-		first = nextInSequence(needed, m.onlyLoners)
-	}
-
-	retry := time.UnixMilli(candidateOf[first].failedAttempt().RetryAt)
-
-	switch {
-	case waits && first.Reason == InDigest && inSequence:
-		m.next = m.next.Add(first.Lane.Length)
-		m.Window.Closes = m.next.UnixMilli()
-		for _, v := range needed {
-			candidateOf[v].flooded = true
-		}
-		return false
-
-	case waits && first.Reason == InDigest:
-		return p.joinWindows(m, needed, candidateOf)
-
-	case retry.After(m.next) && (inSequence || m.firstDecisionAt(p.now).Equal(p.now)):
-		m.next = retry
-		return false
-
-	case waits && first.Until.After(m.next) && m.next.Sub(m.firstDecisionAt(p.now)) < delivery.LongestWait:
-		m.next = first.Until
-		m.quietUntil = first.Until
-		return false
-	}
-
-	if inSequence && !waits {
-		needed = []*Verdict{first}
-		m.remove(candidateOf[first])
-	} else if m.Window != nil && !waits {
-		needed = p.seal(m, needed, candidateOf)
-		needed = m.keepLoners(needed, candidateOf)
-	}
-
-	for _, v := range needed {
-		v.Decision = delivery.Decision{Action: delivery.Send}
-		if waits { // the quiet hours last all day, so the message can never be sent
-			v.Decision = delivery.Decision{Action: delivery.Skip, Reason: delivery.GivenUp}
-		}
-
-		p.recordForecast(m, candidateOf[v], v)
-	}
-
-	if email := FloodKeyOf(needed); email != "" && !waits {
-		p.countMessage(candidateOf[needed[0]], needed[0], email, m.next)
-	}
-
-	return waits || m.Window == nil || len(m.Candidates) == 0
+	return false
 }
 
-// seal simulates what the sender does to other windows just before it sends a digest. It returns the verdicts that stay
-// in the digest.
-func (p *forecaster) seal(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
-	m.Window.Open = false
-	if isSummaryDue(needed) {
-		p.closePause(m.next, 0)
+// conclude records the outcome of some verdicts, and takes them out of their message.
+func (p *forecaster) conclude(m *PendingMessage, verdicts []*Verdict, outcome delivery.Decision) {
+	for _, v := range verdicts {
+		v.Decision = outcome
+		p.recordForecast(m, v)
+		m.remove(v.candidate)
 	}
-
-	moving, staying := partition(needed, staysBehind)
-	for _, v := range moving {
-		v.Lane = nextDigestLane(v)
-		p.joinWindow(m, candidateOf[v], v)
-	}
-
-	return staying
 }
 
-// keepLoners turns a digest that is sent into the sequence of those notifications that need a message of their own. It
-// returns the other verdicts, which the digest lists.
-func (m *PendingMessage) keepLoners(needed []*Verdict, candidateOf map[*Verdict]*Candidate) (listed []*Verdict) {
-	m.Candidates = nil
-	m.onlyLoners = true
-	m.Window.Summary = !needed[0].Recipient.PauseEnd().IsZero()
-
-	for _, v := range needed {
-		if v.Alone {
-			candidateOf[v].Trigger = WindowCloses
-			candidateOf[v].State.Continued = true
-			m.Candidates = append(m.Candidates, candidateOf[v])
-		} else {
-			listed = append(listed, v)
-		}
+// carry simulates how a move's loners get a sequence of their own. It must mirror carry.lua in package digests.
+func (p *forecaster) carry(m *PendingMessage, move Move) {
+	if len(move.Loners) == 0 {
+		return
 	}
 
-	return listed
+	state := digests.State{Closes: m.next.UnixMilli(), Continued: true, Summary: move.Paused}
+	sequence := &PendingMessage{Window: &digests.LiveWindow{State: state}, next: m.next}
+	p.pending = append(p.pending, sequence)
+
+	for _, v := range move.Loners {
+		c := v.candidate
+		c.State = state
+		c.digest = cmp.Or(c.digest, m.snapshot())
+
+		m.remove(c)
+		sequence.Candidates = append(sequence.Candidates, c)
+	}
+}
+
+// snapshot returns a copy of the message's window and of its wait for quiet hours.
+func (m *PendingMessage) snapshot() *PendingMessage {
+	return &PendingMessage{Window: new(*m.Window), quietUntil: m.quietUntil}
 }
 
 func (m *PendingMessage) remove(c *Candidate) {
@@ -167,44 +192,22 @@ func (m *PendingMessage) remove(c *Candidate) {
 }
 
 // countMessage simulates how the flood limit counts a message that is sent.
-func (p *forecaster) countMessage(c *Candidate, v *Verdict, key sendcontrol.MessageKey, at time.Time) {
-	p.recent = c.recent
+func (p *forecaster) countMessage(verdicts []*Verdict, at time.Time) {
+	key := FloodKeyOf(verdicts)
+	if key == "" {
+		return
+	}
+
+	v := verdicts[0]
+	p.recent = v.candidate.recent
 	p.recent.SentAt[key] = at
 
 	for _, it := range v.Ended {
-		other := sendcontrol.MessageKeyOf(c.Channel, delivery.SourceOf(it.Labels), v.ID)
+		other := sendcontrol.MessageKeyOf(v.Channel, delivery.SourceOf(it.Labels), v.ID)
 		if !other.SameSource(key) {
 			p.mixed = append(p.mixed, Forecast{At: at, floodKey: other})
 		}
 	}
-}
-
-// holdForPause moves the candidates that the user's pause holds into a digest window that waits for the pause to end.
-// It returns the verdicts that the pause does not hold.
-func (p *forecaster) holdForPause(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) []*Verdict {
-	if m.Window != nil {
-		m.Window.Open = false
-	}
-
-	for _, v := range needed {
-		if v.HeldByPause {
-			c := candidateOf[v]
-			m.remove(c)
-
-			c.heldUntil = latest(c.heldUntil, v.Recipient.PauseEnd(), p.recipient.PauseEnd())
-			// The message was not waiting for a pause before. It can still be held if the user's pause ends just as its
-			// digest window closes. No pause is active then, so use the closing time as the end of the pause.
-			if c.State.Pause == digests.NoPause {
-				c.heldUntil = latest(c.heldUntil, m.closes())
-			}
-
-			p.joinWindow(m, c, v)
-		}
-	}
-
-	p.closePause(m.next, p.limits.Count)
-
-	return slices.DeleteFunc(needed, isHeldByPause)
 }
 
 // closePause simulates how the windows of a pause close at the given time if they hold at least minCount notifications.
@@ -347,27 +350,9 @@ func (c *Candidate) failedAttempt() inbox.Delivery {
 	return d
 }
 
-// joinWindows moves a message's candidates to the digest windows that their verdicts select, and reports whether the
-// message is finished. An invitation leaves a digest that quiet hours hold, while the other notifications stay in it.
-func (p *forecaster) joinWindows(m *PendingMessage, needed []*Verdict, candidateOf map[*Verdict]*Candidate) bool {
-	finished := true
-
-	for _, v := range needed {
-		if m.Window != nil && v.Reason != InDigest {
-			finished = false
-			continue
-		}
-
-		m.remove(candidateOf[v])
-		p.joinWindow(m, candidateOf[v], v)
-	}
-
-	return finished
-}
-
 // joinWindow simulates how a candidate joins the open digest window that v.Lane selects, or opens a new window. It must
 // mirror join.lua and merge.lua in package digests.
-func (p *forecaster) joinWindow(m *PendingMessage, c *Candidate, v *Verdict) {
+func (p *forecaster) joinWindow(m *PendingMessage, v *Verdict) {
 	var windows []*digests.LiveWindow
 	for _, other := range p.pending {
 		if other.Window != nil {
@@ -377,16 +362,9 @@ func (p *forecaster) joinWindow(m *PendingMessage, c *Candidate, v *Verdict) {
 
 	v.Lane = v.Lane.OrShared(windows)
 
-	if v.Flooded {
-		c.flooded = !c.limited()
-		p.flooded = append(p.flooded, Forecast{At: m.next, floodKey: v.FloodKey})
-	}
-
-	if c.limited() { // the candidate has already waited in another digest window, so the waits add up
-		c.Entry.Digest += v.Lane.Length
-	} else {
-		c.Entry.Digest = v.Lane.Length
-	}
+	c := v.candidate
+	m.remove(c)
+	p.noteWait(m, v)
 
 	closes := m.next.Add(v.Lane.Length).UnixMilli()
 	if v.Lane.Closes != 0 {
@@ -410,15 +388,56 @@ func (p *forecaster) joinWindow(m *PendingMessage, c *Candidate, v *Verdict) {
 	c.Window = cmp.Or(window.Window.ID, c.Window)
 	c.State = window.Window.State
 
+	if v.Alone { // keepInOrder applies only to queue entries
+		c.Trigger = WindowCloses
+	}
+
 	window.Candidates = append(window.Candidates, c)
 	window.Window.Closes = min(window.Window.Closes, closes)
 	window.next = latest(m.next, window.closes())
-	window.quietUntil = time.Time{}
+
+	if !window.Window.InOrder || !window.next.Equal(window.quietUntil) { // those in line have waited until then
+		window.quietUntil = time.Time{}
+	}
+}
+
+// noteWait remembers, for a candidate's forecast, why it leaves m to wait in the lane of its verdict.
+func (p *forecaster) noteWait(m *PendingMessage, v *Verdict) {
+	c := v.candidate
+	if m.Window != nil && v.Lane == digests.InOrder {
+		c.digest = m.snapshot()
+		return
+	}
+
+	c.digest = nil
+
+	if v.HeldByPause {
+		c.heldUntil = latest(c.heldUntil, v.Recipient.PauseEnd(), p.recipient.PauseEnd())
+		// The message was not waiting for a pause before. It can still be held if the user's pause ends just as its
+		// digest window closes. No pause is active then, so use the closing time as the end of the pause.
+		if c.State.Pause == digests.NoPause {
+			c.heldUntil = latest(c.heldUntil, m.closes())
+		}
+	}
+
+	if v.Flooded {
+		c.flooded = !c.limited()
+		p.flooded = append(p.flooded, Forecast{At: m.next, floodKey: v.FloodKey})
+	}
+
+	if c.limited() { // the candidate has already waited in another digest window, so the waits add up
+		c.Entry.Digest += v.Lane.Length
+	} else {
+		c.Entry.Digest = v.Lane.Length
+	}
 }
 
 // recordForecast stores the forecast for each of a verdict's items, unless the item already has a forecast from an
 // earlier message.
-func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict) {
+func (p *forecaster) recordForecast(current *PendingMessage, v *Verdict) {
+	c := v.candidate
+	m := cmp.Or(c.digest, current)
+
 	for _, it := range v.Items() {
 		_, known := p.forecasts[it.publishID()][c.Channel.Name]
 		if known || (!it.pending && (v.Action != delivery.Send || it.Event.Planner != 0)) {
@@ -426,8 +445,8 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		}
 
 		f := Forecast{
-			Decision: v.Decision, At: m.next, Ends: it.ends, OnlyShown: !it.pending,
-			Due: c.dueAt, Closes: m.closes(), QuietUntil: m.quietUntil, Unless: it.unless, Digest: c.Entry.Digest,
+			Decision: v.Decision, At: current.next, Ends: it.ends, OnlyShown: !it.pending,
+			Due: c.dueAt, Closes: m.closes(), QuietUntil: latest(m.quietUntil, current.quietUntil), Unless: it.unless, Digest: c.Entry.Digest,
 			Flooded: c.flooded, floodKey: v.FloodKey, HeldUntil: c.heldUntil,
 		}
 		if m.Window != nil && m.Window.Pause != digests.NoPause && p.recipient != nil {
@@ -448,7 +467,7 @@ func (p *forecaster) recordForecast(m *PendingMessage, c *Candidate, v *Verdict)
 		}
 		if m.Window != nil {
 			f.Interval = m.Window.Interval
-			f.InOrder = it.Alone && (m.Window.InSequence() || (m.onlyLoners && c.flooded))
+			f.InOrder = it.Alone && (m.Window.InSequence() || (c.digest != nil && c.flooded))
 		}
 		if m.Window != nil && !m.Window.Hour.IsZero() {
 			f.Scheduled = true

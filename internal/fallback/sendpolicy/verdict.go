@@ -16,8 +16,8 @@
 // lists the other places that it must change.
 //
 // When a window closes, the planner (plan.go) turns the verdicts of its notifications into moves, such as sealing the
-// window or sending its digest. FactLoader.Forecast repeats step 4 with a later clock, so a forecast follows the same
-// rules as the sender.
+// window or sending its digest. FactLoader.Forecast repeats step 4 with a later clock and applies the same moves in
+// memory, so a forecast follows the same rules as the sender.
 package sendpolicy
 
 import (
@@ -62,6 +62,7 @@ type Verdict struct {
 	workspace string            // see Candidate
 	unheld    delivery.Decision // the decision without the user's pause, if HeldByPause is set
 	overdue   bool              // the pause has held the message for so long that a summary is due
+	candidate *Candidate        // set in a forecast
 
 	FloodKey sendcontrol.MessageKey // identifies the message to the flood limit; "" if the limit does not apply
 
@@ -128,6 +129,8 @@ type Candidate struct {
 	dueAt     time.Time // when the fallback's delay ends; a copy of PendingMessage.Due
 	flooded   bool      // the flood limit has put the candidate into a digest
 	heldUntil time.Time // the end of the last pause that has held the candidate
+	// digest is the window that the candidate has left to get a message of its own. Its forecast describes that wait.
+	digest *PendingMessage
 }
 
 // Decide returns one verdict for a single notification. For a group, it returns a verdict for the group's message, if
