@@ -18,18 +18,22 @@ const (
 
 var mergeScript = lua.Script("digest", "merge.lua")
 
-// OrShared returns the lane that a notification really joins, given the user's windows. That is normally l. If l is for
-// a resource, and maxResourceWindows other resources already have open windows, it is the workspace's shared lane.
+// OrShared returns the lane that a notification really joins, given the user's windows on its channel. That is normally
+// l. If l is for a resource without an open window, and maxResourceWindows others have one, it is the workspace's shared
+// lane.
 func (l Lane) OrShared(windows []*LiveWindow) Lane {
 	if l.Resource.About == "" || l.Resource == InOrder.Resource {
 		return l
 	}
 
-	ordinary := Lane{Workspace: l.Workspace}
+	ordinary := Lane{Workspace: l.Workspace, Length: l.Length}
 	others := 0
 
 	for _, w := range windows {
-		if w.Open && w.lane != l.name() && strings.HasPrefix(w.lane, ordinary.name()+resourceMark) {
+		if w.Open && w.lane == l.name() {
+			return l
+		}
+		if w.Open && strings.HasPrefix(w.lane, ordinary.name()+resourceMark) {
 			others++
 		}
 	}

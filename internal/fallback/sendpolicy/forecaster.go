@@ -355,7 +355,7 @@ func (c *Candidate) failedAttempt() inbox.Delivery {
 func (p *forecaster) joinWindow(m *PendingMessage, v *Verdict) {
 	var windows []*digests.LiveWindow
 	for _, other := range p.pending {
-		if other.Window != nil {
+		if other.Window != nil && other.Window.Channel == v.candidate.Channel.Name {
 			windows = append(windows, other.Window)
 		}
 	}
@@ -375,6 +375,10 @@ func (p *forecaster) joinWindow(m *PendingMessage, v *Verdict) {
 		return other.Window != nil && other.Window.Accepts(c.Channel.Name, v.Lane, m.next)
 	})
 	if i < 0 {
+		for _, stale := range windows { // the new window replaces one that has been overdue for too long
+			stale.Open = stale.Open && !stale.Accepts(c.Channel.Name, v.Lane, time.UnixMilli(stale.Closes))
+		}
+
 		opened := digests.NewLiveWindow(c.Channel.Name, v.Lane, closes)
 		if m.Window == nil { // a window that a queue entry opens gets the ID of the entry's notification
 			opened.ID = c.ID
