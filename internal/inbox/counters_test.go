@@ -21,6 +21,7 @@ type countedInbox struct {
 	variedInbox
 	server   *miniredis.Miniredis
 	shortcut bool // marks ask for only the counts, as the gateway's do
+	commands int  // that the last readNewest has taken
 }
 
 func newCountedInbox(t *testing.T, length int, shortcut bool) *countedInbox {
@@ -39,7 +40,9 @@ func (c *countedInbox) readNewest(t *testing.T) []any {
 	var err error
 
 	effects := c.effectsOf(t, func() {
+		before := c.server.CommandCount()
 		s, err = c.Apply(t.Context(), inbox.Change{UserID: "u", Device: "phone", Kind: inbox.MarkEach, Marks: marks, OnlyCounts: c.shortcut})
+		c.commands = c.server.CommandCount() - before
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -125,6 +128,7 @@ func TestCountersChangeNoResult(t *testing.T) {
 
 			inboxes := []*countedInbox{newCountedInbox(t, length, false), newCountedInbox(t, length, true)}
 			rng, now := rand.New(rand.NewPCG(uint64(seed), 0)), time.Now()
+			shortcuts := 0 // marks that have saved at least a third of the commands
 
 			for step := range 160 {
 				stepSeed := rng.Uint64()
@@ -147,11 +151,19 @@ func TestCountersChangeNoResult(t *testing.T) {
 					}
 				}
 
+				if reads && 3*inboxes[1].commands <= 2*inboxes[0].commands {
+					shortcuts++
+				}
+
 				for i := range results[0] {
 					if !reflect.DeepEqual(results[0][i], results[1][i]) {
 						t.Fatalf("step %d:\n got %+v\nwant %+v", step, results[1][i], results[0][i])
 					}
 				}
+			}
+
+			if shortcuts < 10 {
+				t.Errorf("only %d marks took the shortcut, so the comparison shows little", shortcuts)
 			}
 		})
 	}
