@@ -50,7 +50,7 @@ func (f *Fallback) Refresh(ctx context.Context, name, userID, eventID, frame str
 	}
 
 	if !isDigest && s.items[0].Waiter != nil {
-		f.followed.Set(headKey(name, userID, eventID), delivery.EventID(userID, s.items[0].ID))
+		f.followed.Set(headKey(name, userID, eventID, 0), delivery.EventID(userID, s.items[0].ID))
 	}
 
 	for _, v := range s.items {
@@ -72,7 +72,7 @@ func (f *Fallback) noteLeftOutHead(v *sendpolicy.Verdict, eventID string) {
 	recalled := single && v.Group.Forgotten == 0 && v.Group.Event(head) == nil
 	leftOut := slices.ContainsFunc(v.LeftOut, func(it *sendpolicy.Item) bool { return it.ID == head })
 
-	f.dropped.Set(leftOutKey(v.Channel.Name, v.UserID, eventID, head), recalled || leftOut)
+	f.dropped.Set(headKey(v.Channel.Name, v.UserID, eventID, head), recalled || leftOut)
 }
 
 // droppedFor is longer than an attempt takes from Refresh to Tried.
@@ -83,13 +83,8 @@ func droppedKey(channel, userID string, id notify.ID) string {
 	return delivery.Fingerprint(userID, fmt.Sprint(channel, " ", id))
 }
 
-// headKey is droppedKey for the event whose id a single message has.
-func headKey(channel, userID, eventID string) string {
-	return delivery.Fingerprint(userID, channel+" head "+eventID)
-}
-
-// leftOutKey is droppedKey for the event that leads a group in a message.
-func leftOutKey(channel, userID, eventID string, head notify.ID) string {
+// headKey is droppedKey for the event that leads a group in a message. If head is 0, it is for the whole message.
+func headKey(channel, userID, eventID string, head notify.ID) string {
 	return droppedKey(channel+" "+eventID, userID, head)
 }
 

@@ -48,7 +48,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	}
 
 	head, _ := delivery.ParseEventID(a.ID)
-	if leftOut, _ := f.dropped.Get(leftOutKey(channel, a.UserID, a.ID, head)); leftOut {
+	if leftOut, _ := f.dropped.Get(headKey(channel, a.UserID, a.ID, head)); leftOut {
 		d.Detail = sendpolicy.ForEarlierEvents
 	}
 	if a.Dropped {
@@ -56,7 +56,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	}
 
 	// A channel gives up under the ID that it has stored, although its last attempt had a replacement.
-	if newest, ok := f.followed.Get(headKey(channel, a.UserID, a.ID)); ok {
+	if newest, ok := f.followed.Get(headKey(channel, a.UserID, a.ID, 0)); ok {
 		a.ID = newest
 	}
 
@@ -68,7 +68,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 			if a.Sent && n.isItem && a.Listed != "" && !slices.Contains(strings.Fields(a.Listed), fmt.Sprint(int64(member))) { // a replaced one is listed under another id
 				own.Detail = delivery.OnlyCounted
 			}
-			if leftOut, _ := f.dropped.Get(leftOutKey(channel, a.UserID, a.ID, member)); leftOut {
+			if leftOut, _ := f.dropped.Get(headKey(channel, a.UserID, a.ID, member)); leftOut {
 				own.Detail = sendpolicy.ForEarlierEvents
 			}
 
