@@ -68,7 +68,7 @@ func setFact(v *Verdict, word string) {
 		v.AwaitsApp = true
 	case "paused":
 		v.Paused = true
-	case "held":
+	case "held", "gathered": // the second is for a pause that has just ended
 		v.unheld = v.Decision
 		v.Decision = delivery.Decision{Action: delivery.Wait, Reason: InDigest}
 		v.HeldByPause = true
@@ -239,7 +239,7 @@ func randomWindow(rng *rand.Rand) (Window, string) {
 	words := make([]string, 1+rng.IntN(5))
 
 	for i := range words {
-		hold := pick(rng, "", "", "", "quiet", "quiet paused", "app", "held", "flooded")
+		hold := pick(rng, "", "", "", "quiet", "quiet paused", "app", "held", "gathered", "flooded")
 		words[i] = strings.Join([]string{channel, pick(rng, kinds...), pick(rng, "", "acme"), hold}, " ")
 	}
 
