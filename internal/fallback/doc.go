@@ -54,6 +54,9 @@
 // (window.go). Either way, it is decided again after the wait. Quiet hours use a window too on channels with the trait
 // QuietDigest. A lane is what keeps a user's windows apart, such as a workspace or an hour.
 //
+// When a window closes, the planner (sendpolicy/plan.go) chooses each move without I/O. close.go applies the moves to
+// Redis, and the timeline's forecast applies them in memory. These rules use windows:
+//
 //   - A digest or an email schedule (sendpolicy/schedule.go) waits for the fallback's digest, the user's interval, or
 //     the user's digest time.
 //   - The user's pause (sendpolicy/pause.go) waits for its end, or for the digest time after a paused day. A long pause
@@ -81,7 +84,7 @@
 //  2. Load the rule's facts in sendpolicy/load.go. Extend the closure mayJoin there, or different workspaces will share
 //     a window.
 //  3. If the rule needs windows of its own, extend digests.Lane and timerOf.
-//  4. If the rule can hold a message again when its window closes, handle that in summary.go, and in the timeline's
-//     forecast (sendpolicy/forecaster.go).
+//  4. If the rule can hold a message again when its window closes, add a case to sendpolicy.Next, and a row to
+//     TestMovesOfAClosingWindow.
 //  5. Give the timeline words for the new reason, in explain/forecast.go.
 package fallback

@@ -12,8 +12,7 @@
 // Step 4 first asks delivery.Decide, which has the reasons to skip and the quiet hours. Three rules can then put the
 // message into a digest window instead: a digest or schedule (schedule.go), the user's pause (pause.go) and the flood
 // limit (flood.go). A fourth keeps some messages in order (order.go). A new rule that collects messages belongs beside
-// them. "Adding a rule" in docs/architecture.md
-// lists the other places that it must change.
+// them. "Adding a rule" in the documentation of package fallback lists the other places that it must change.
 //
 // When a window closes, the planner (plan.go) turns the verdicts of its notifications into moves, such as sealing the
 // window or sending its digest. FactLoader.Forecast repeats step 4 with a later clock and applies the same moves in
