@@ -117,8 +117,7 @@ func checkMessage(value []byte) error {
 	if len(value) > MaxMessageBytes {
 		return &FieldError{Problem: fmt.Sprintf("is %d bytes long; the limit is %d", len(value), MaxMessageBytes), Size: true}
 	}
-	_, err := scanValue(value, 0, MaxNesting)
-	return err
+	return checkNesting(value)
 }
 
 func parseName(value []byte, most int) (string, error) {

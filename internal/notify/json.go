@@ -1,12 +1,11 @@
 package notify
 
 import (
-	"encoding/json"
+	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
-	"strconv"
-	"unicode"
-	"unicode/utf16"
+	"sync"
 	"unicode/utf8"
 )
 
@@ -62,292 +61,202 @@ func Members(data []byte, f func(name string, value []byte) error) error {
 // members is Members for data that is valid UTF-8. Values are only scanned: f must validate
 // those that it uses.
 func members(data []byte, f func(name string, value []byte) error) error {
-	i := skipSpace(data, 0)
-	if i >= len(data) || data[i] != '{' {
-		if _, err := scanValue(data, i, envelopeDepth); err != nil {
+	d := newDecoder(data)
+	defer d.release()
+
+	if d.PeekKind() != jsontext.KindBeginObject {
+		if _, err := d.readValue(envelopeDepth); err != nil {
 			return err
 		}
+
 		return errObject
 	}
-	i = skipSpace(data, i+1)
-	for first := true; ; first = false {
-		if i < len(data) && data[i] == '}' && first {
-			return onlySpace(data, i+1)
-		}
-		nameEnd, err := scanString(data, i)
+
+	return d.readItems(jsontext.KindEndObject, func() error {
+		token, err := d.ReadValue()
 		if err != nil {
-			return err
-		}
-		name, err := decodeString(data[i:nameEnd])
-		if err != nil {
-			return err
-		}
-		i = skipSpace(data, nameEnd)
-		if i >= len(data) || data[i] != ':' {
 			return errSyntax
 		}
-		start := skipSpace(data, i+1)
-		end, err := scanValue(data, start, envelopeDepth-1)
+
+		name, err := decodeString(token)
 		if err != nil {
 			return err
 		}
-		if err := f(name, data[start:end]); err != nil {
+
+		value, err := d.readValue(envelopeDepth)
+		if err != nil {
 			return err
 		}
-		if i, err = nextItem(data, end, '}'); err != nil || i < 0 {
-			return finish(data, end, err)
-		}
-	}
+
+		return f(name, value)
+	})
 }
 
-// elements calls f for each element of the JSON array that data holds, in order.
+// elements calls f for each element of the JSON array that data holds, in order. data must be a value from members,
+// which has checked its nesting.
 func elements(data []byte, f func(index int, value []byte) error) error {
-	i := skipSpace(data, 0)
-	if i >= len(data) || data[i] != '[' {
+	d := newDecoder(data)
+	defer d.release()
+
+	if d.PeekKind() != jsontext.KindBeginArray {
 		return errArray
 	}
-	i = skipSpace(data, i+1)
-	if i < len(data) && data[i] == ']' {
-		return onlySpace(data, i+1)
-	}
-	for n := 0; ; n++ {
-		end, err := scanValue(data, i, envelopeDepth-1)
+
+	index := -1
+
+	return d.readItems(jsontext.KindEndArray, func() error {
+		value, err := d.ReadValue()
 		if err != nil {
-			return err
+			return errSyntax
 		}
-		if err := f(n, data[i:end]); err != nil {
-			return err
-		}
-		if i, err = nextItem(data, end, ']'); err != nil || i < 0 {
-			return finish(data, end, err)
-		}
-	}
+
+		index++
+
+		return f(index, value)
+	})
 }
 
-// nextItem steps over the comma after an item that ended at end and returns
-// where the next one starts, or -1 if the byte there is closing.
-func nextItem(data []byte, end int, closing byte) (int, error) {
-	i := skipSpace(data, end)
-	switch {
-	case i >= len(data):
-		return i, errSyntax
-	case data[i] == closing:
-		return -1, nil
-	case data[i] == ',':
-		return skipSpace(data, i+1), nil
+// checkNesting returns errDepth if a valid JSON value is nested deeper than MaxNesting.
+func checkNesting(value []byte) error {
+	if countBrackets(value) <= MaxNesting {
+		return nil
 	}
-	return i, errSyntax
+
+	d := newDecoder(value)
+	defer d.release()
+
+	return d.skipValue(MaxNesting)
 }
 
-// finish ends an object or array whose last item ended at end.
-func finish(data []byte, end int, err error) error {
-	if err != nil {
-		return err
-	}
-	return onlySpace(data, skipSpace(data, end)+1)
+// countBrackets returns an upper bound for the nesting of a JSON text. It also counts the brackets in strings.
+func countBrackets(data []byte) int {
+	return bytes.Count(data, []byte("[")) + bytes.Count(data, []byte("{"))
 }
 
-func onlySpace(data []byte, i int) error {
-	if skipSpace(data, i) != len(data) {
+// decoder reads a JSON text in place. Its values are parts of the text, and stay valid after release.
+type decoder struct {
+	jsontext.Decoder
+	input    bytes.Buffer // jsontext copies the bytes of any other reader
+	data     []byte
+	brackets int
+}
+
+var decoders = sync.Pool{New: func() any { return new(decoder) }}
+
+// A message may repeat a name or contain half a surrogate pair, which jsontext counts as invalid UTF-8. The callers
+// check the encoding themselves.
+var decoderOptions = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+
+func newDecoder(data []byte) *decoder {
+	d := decoders.Get().(*decoder)
+	d.input = *bytes.NewBuffer(data)
+	d.data = data
+	d.brackets = countBrackets(data)
+	d.Reset(&d.input, decoderOptions...)
+
+	return d
+}
+
+func (d *decoder) release() { decoders.Put(d) }
+
+// readItems reads an object or array that is the whole text, and calls readItem until the closing bracket.
+func (d *decoder) readItems(closing jsontext.Kind, readItem func() error) error {
+	if _, err := d.ReadToken(); err != nil {
 		return errSyntax
 	}
+
+	for d.PeekKind() != closing {
+		if err := readItem(); err != nil {
+			return err
+		}
+	}
+
+	if _, err := d.ReadToken(); err != nil || d.nextOffset(whitespace) != len(d.data) {
+		return errSyntax
+	}
+
 	return nil
 }
 
-func skipSpace(data []byte, i int) int {
-	for i < len(data) && (data[i] == ' ' || data[i] == '\n' || data[i] == '\t' || data[i] == '\r') {
-		i++
-	}
-	return i
-}
-
-// scanValue returns where the JSON value that starts at i ends, or with an error where its mistake
-// is. depth is how many levels of nesting are left.
-func scanValue(data []byte, i, depth int) (int, error) {
-	if i >= len(data) {
-		return i, errSyntax
-	}
-	switch c := data[i]; c {
-	case '"':
-		return scanString(data, i)
-	case '{', '[':
-		if depth == 0 {
-			return i, errDepth
-		}
-		return scanComposite(data, i, depth-1)
-	case 't':
-		return scanWord(data, i, "true")
-	case 'f':
-		return scanWord(data, i, "false")
-	case 'n':
-		return scanWord(data, i, "null")
-	default:
-		return scanNumber(data, i)
-	}
-}
-
-func scanComposite(data []byte, i, depth int) (int, error) {
-	object, closing := data[i] == '{', data[i]+2 // in ASCII, '}' is '{' + 2, and ']' is '[' + 2
-	i = skipSpace(data, i+1)
-	if i < len(data) && data[i] == closing {
-		return i + 1, nil
-	}
-	for {
-		var err error
-		if object {
-			if i, err = scanString(data, i); err != nil {
-				return i, err
-			}
-			if i = skipSpace(data, i); i >= len(data) || data[i] != ':' {
-				return i, errSyntax
-			}
-			i = skipSpace(data, i+1)
-		}
-		end, err := scanValue(data, i, depth)
+// readValue returns the next value, or errSyntax or errDepth. maxDepth counts from the top of the text.
+func (d *decoder) readValue(maxDepth int) ([]byte, error) {
+	// ReadValue is faster than reading tokens, but it has no limit below 10,000 levels.
+	if d.brackets <= maxDepth {
+		value, err := d.ReadValue()
 		if err != nil {
-			return end, err
+			return nil, errSyntax
 		}
-		if i, err = nextItem(data, end, closing); err != nil {
-			return i, err
+
+		return value, nil
+	}
+
+	start := d.nextOffset(separators)
+
+	err := d.skipValue(maxDepth)
+	if errors.Is(err, errDepth) {
+		return nil, err
+	}
+
+	if err != nil {
+		return nil, errSyntax
+	}
+
+	return d.data[start:d.InputOffset()], nil
+}
+
+// skipValue reads the tokens of the next value. It returns jsontext's error, or errDepth after the first bracket
+// that is too deep.
+func (d *decoder) skipValue(maxDepth int) error {
+	outer := d.StackDepth()
+
+	for {
+		if _, err := d.ReadToken(); err != nil {
+			return err
 		}
-		if i < 0 {
-			return skipSpace(data, end) + 1, nil
+
+		switch depth := d.StackDepth(); {
+		case depth > maxDepth:
+			return errDepth
+		case depth == outer:
+			return nil
 		}
 	}
 }
 
-func scanWord(data []byte, i int, word string) (int, error) {
-	if len(data)-i < len(word) || string(data[i:i+len(word)]) != word {
-		return i, errSyntax
-	}
-	return i + len(word), nil
-}
+const (
+	whitespace = " \t\r\n"
+	separators = whitespace + ",:"
+)
 
-func scanString(data []byte, i int) (int, error) {
-	if i >= len(data) || data[i] != '"' {
-		return i, errSyntax
-	}
-	for i++; i < len(data); i++ {
-		switch c := data[i]; {
-		case c == '"':
-			return i + 1, nil
-		case c < ' ':
-			return i, errSyntax
-		case c == '\\':
-			if i++; i >= len(data) {
-				return i, errSyntax
-			}
-			switch data[i] {
-			case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
-			case 'u':
-				if len(data)-i < 5 || !isHex(data[i+1:i+5]) {
-					return i, errSyntax
-				}
-				i += 4
-			default:
-				return i, errSyntax
-			}
-		}
-	}
-	return i, errSyntax
-}
-
-func isHex(b []byte) bool {
-	for _, c := range b {
-		if (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'f') {
-			return false
-		}
-	}
-	return true
-}
-
-func scanNumber(data []byte, i int) (int, error) {
-	if i < len(data) && data[i] == '-' {
-		i++
-	}
-	switch {
-	case i < len(data) && data[i] == '0':
-		i++
-	case i < len(data) && data[i] >= '1' && data[i] <= '9':
-		i = skipDigits(data, i)
-	default:
-		return i, errSyntax
-	}
-	if i < len(data) && data[i] == '.' {
-		j := skipDigits(data, i+1)
-		if j == i+1 {
-			return j, errSyntax
-		}
-		i = j
-	}
-	if i < len(data) && data[i]|0x20 == 'e' {
-		i++
-		if i < len(data) && (data[i] == '+' || data[i] == '-') {
-			i++
-		}
-		j := skipDigits(data, i)
-		if j == i {
-			return i, errSyntax
-		}
-		i = j
-	}
-	return i, nil
-}
-
-func skipDigits(data []byte, i int) int {
-	for i < len(data) && data[i] >= '0' && data[i] <= '9' {
-		i++
-	}
-	return i
+// nextOffset returns the offset of the first unread byte that is not in skipped.
+func (d *decoder) nextOffset(skipped string) int {
+	return len(d.data) - len(bytes.TrimLeft(d.data[d.InputOffset():], skipped))
 }
 
 // isNull reports whether a JSON value is null.
 func isNull(value []byte) bool { return string(value) == "null" }
 
-// halfSurrogate reports whether an escape \uXXXX of a JSON string is a surrogate without
-// its other half. json.Unmarshal replaces those by U+FFFD, so different texts become one.
-func halfSurrogate(token []byte) bool {
-	unit := func(i int) rune { // the code unit escaped at i; -1 if there is none
-		if len(token)-i < 6 || token[i] != '\\' || token[i+1] != 'u' {
-			return -1
-		}
-		n, err := strconv.ParseUint(string(token[i+2:i+6]), 16, 16)
-		if err != nil {
-			return -1
-		}
-		return rune(n)
-	}
-	for i := 0; i < len(token); i++ {
-		if token[i] != '\\' {
-			continue
-		}
-		if u := unit(i); utf16.IsSurrogate(u) {
-			if utf16.DecodeRune(u, unit(i+6)) == unicode.ReplacementChar {
-				return true
-			}
-			i += 6
-		}
-		i++ // what is escaped is not the beginning of an escape
-	}
-	return false
-}
-
-// decodeString returns the text of a JSON string token.
+// decodeString returns the text of a JSON string token. It rejects half a surrogate pair, because replacing it with
+// U+FFFD would make different texts equal.
 func decodeString(token []byte) (string, error) {
 	if len(token) < 2 || token[0] != '"' {
 		return "", errString
 	}
-	for _, c := range token {
-		if c == '\\' {
-			var s string
-			if err := json.Unmarshal(token, &s); err != nil {
-				return "", errString
-			}
-			if halfSurrogate(token) {
-				return "", errHalf
-			}
-			return s, nil
-		}
+
+	if bytes.IndexByte(token, '\\') < 0 {
+		return string(token[1 : len(token)-1]), nil
 	}
-	return string(token[1 : len(token)-1]), nil
+
+	text, err := jsontext.AppendUnquote(nil, token)
+
+	switch {
+	case err == nil:
+		return string(text), nil
+	case !utf8.Valid(token):
+		return "", errUTF8
+	case jsontext.Value(token).IsValid(decoderOptions...):
+		return "", errHalf
+	default:
+		return "", errString
+	}
 }

@@ -53,7 +53,7 @@ func parseData(value []byte) (map[string]json.RawMessage, error) {
 		if len(data) == maxDataFields {
 			return fmt.Errorf("has more than %d fields", maxDataFields)
 		}
-		if _, err := scanValue(v, 0, MaxNesting); err != nil {
+		if err := checkNesting(v); err != nil {
 			return err
 		}
 		data[name] = append(json.RawMessage(nil), v...)

@@ -2,8 +2,10 @@ package notify
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
+	"io"
 	"unicode/utf8"
 )
 
@@ -37,14 +39,56 @@ func check(data []byte, depth int) error {
 	if !utf8.Valid(data) {
 		return mistakeAt(data, validPrefix(data), errUTF8)
 	}
-	end, err := scanValue(data, skipSpace(data, 0), depth)
-	if err != nil {
-		return mistakeAt(data, end, err)
+
+	d := newDecoder(data)
+	defer d.release()
+
+	err := d.skipValue(depth)
+	if errors.Is(err, errDepth) {
+		return mistakeAt(data, int(d.InputOffset())-1, errDepth)
 	}
-	if end = skipSpace(data, end); end != len(data) {
+
+	if err != nil {
+		return mistakeAt(data, d.mistakeOffset(err), errSyntax)
+	}
+
+	if end := d.nextOffset(whitespace); end != len(data) {
 		return mistakeAt(data, end, errSyntax)
 	}
+
 	return nil
+}
+
+// mistakeOffset returns the offset of the character to show for an error of ReadToken.
+func (d *decoder) mistakeOffset(err error) int {
+	syntactic, ok := errors.AsType[*jsontext.SyntacticError](err)
+	if !ok {
+		return len(d.data) // the text is empty
+	}
+
+	offset := int(syntactic.ByteOffset)
+	start := d.nextOffset(separators)
+	token := d.data[start:]
+
+	switch {
+	case offset > start && bytes.ContainsAny(token[:1], "tfn"):
+		return start // a misspelled true, false or null
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return len(d.data)
+	case offset > start && token[0] == '"' && d.data[offset] == '\\':
+		return offset + 1 // an unknown escape
+	case offset == d.nextOffset(whitespace) && d.data[offset] == ',' && d.acceptsComma():
+		return len(d.data) - len(bytes.TrimLeft(d.data[offset+1:], whitespace)) // the bracket after a trailing comma
+	default:
+		return offset
+	}
+}
+
+// acceptsComma reports whether the last token completed an element or a field.
+func (d *decoder) acceptsComma() bool {
+	kind, length := d.StackIndex(d.StackDepth())
+
+	return length > 0 && (kind == jsontext.KindBeginArray || length%2 == 0)
 }
 
 // validPrefix returns how many bytes at the start of data are UTF-8.
@@ -105,23 +149,25 @@ func found(before, rest []byte) (what, advice string) {
 // itemAt returns the index of the element that a mistake is in, if that is an element of an array in
 // the outermost object. valid is the text before the mistake.
 func itemAt(valid []byte) (index int, ok bool) {
-	depth := 0
-	for i := 0; i < len(valid); i++ {
-		switch c := valid[i]; c {
-		case '"':
-			end, _ := scanString(valid, i)
-			i = end - 1
-		case '{', '[':
-			if depth++; depth == 2 {
-				index, ok = 0, c == '['
-			}
-		case '}', ']':
-			depth--
-		case ',':
-			if depth == 2 {
-				index++
-			}
+	d := newDecoder(valid)
+	defer d.release()
+
+	for {
+		if _, err := d.ReadToken(); err != nil {
+			break
 		}
 	}
-	return index, ok && depth >= 2
+
+	if d.StackDepth() < 2 {
+		return 0, false
+	}
+
+	// length counts the elements that have begun. The mistake is in the last of them, unless a comma follows it.
+	kind, length := d.StackIndex(2)
+	unread := valid[d.nextOffset(whitespace):]
+	if d.StackDepth() == 2 && bytes.HasPrefix(unread, []byte(",")) {
+		length++
+	}
+
+	return max(int(length)-1, 0), kind == jsontext.KindBeginArray
 }
