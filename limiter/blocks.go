@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"herald/internal/redis/permits"
+	"herald/internal/permits"
 	"herald/internal/redis/redisx"
 )
 

@@ -1,4 +1,4 @@
--- The blocks of permits that nodes have reserved in a window. Package internal/redis/permits explains the bounds.
+-- The blocks of permits that nodes have reserved in a window. Package internal/permits explains the bounds.
 --
 -- The ledger lists them. It is the window's newest entry, and moves up whenever another is added:
 --   member  <sum>:<cost>:<skew>:<id>,<permits>,<ends>;...

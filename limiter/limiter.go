@@ -18,7 +18,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/permits"
+	"herald/internal/permits"
 	"herald/internal/redis/redisx"
 )
 

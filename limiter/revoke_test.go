@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/redis/permits"
+	"herald/internal/permits"
 	"herald/internal/testing/redistest"
 )
 

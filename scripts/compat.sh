@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 
 packages='./internal/publishing/broker ./internal/fallback ./limiter ./patterns/... ./internal/stream/presence ./internal/publishing ./sessions/... ./tests/e2e ./tests/model
 	./internal/operate/backup ./internal/publishing/broadcast ./internal/queue/delayed ./internal/delivery/... ./internal/channel/... ./internal/inbox ./internal/redis/janitor ./internal/login
-	./internal/redis/membership ./internal/pubsub ./internal/redis/redisx ./internal/publishing/schedule ./internal/recipients/topics'
+	./internal/membership ./internal/pubsub ./internal/redis/redisx ./internal/publishing/schedule ./internal/recipients/topics'
 [ -z "${REDIS_TOPOLOGY:-}" ] || packages=./tests/e2e
 
 export REDIS_SERVER="${REDIS_SERVER:-valkey-server}" REQUIRE_TOOLS=1

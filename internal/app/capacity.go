@@ -7,7 +7,7 @@ import (
 
 	"herald/internal/base/capacity"
 	"herald/internal/base/processors"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api"

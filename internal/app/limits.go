@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"herald/internal/app/config"
-	"herald/internal/redis/permits"
+	"herald/internal/permits"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api"
 	"herald/internal/server/api/module"

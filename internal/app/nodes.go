@@ -12,8 +12,8 @@ import (
 	"herald/internal/channel/custom"
 	"herald/internal/live"
 	"herald/internal/login/logouts"
+	"herald/internal/membership"
 	"herald/internal/operate/retention"
-	"herald/internal/redis/membership"
 	"herald/internal/server/api/module"
 )
 

@@ -3,7 +3,7 @@ package app
 import (
 	"context"
 
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/server/api/module"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api"

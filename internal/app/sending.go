@@ -12,7 +12,7 @@ import (
 	"herald/internal/delivery/outbox"
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/delivery/sourcestats"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"herald/internal/permits"
 	"herald/internal/publishing/broker"
-	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/notify"
+	"herald/internal/permits"
 	"herald/internal/publishing/broker"
-	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/brokertest"
 	"herald/limiter"

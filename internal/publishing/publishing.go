@@ -23,9 +23,9 @@ import (
 
 	"herald/internal/inbox/history"
 	"herald/internal/notify"
+	"herald/internal/permits"
 	"herald/internal/publishing/broker"
 	"herald/internal/publishing/schedule"
-	"herald/internal/redis/permits"
 	"herald/internal/redis/redisx"
 	"herald/limiter"
 	"herald/patterns/idempotent"

@@ -13,10 +13,10 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/plural"
+	"herald/internal/membership"
 	"herald/internal/redis/copymark"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/keyschema"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )

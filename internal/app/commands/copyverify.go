@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/base/plural"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisx"
 )
 

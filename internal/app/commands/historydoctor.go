@@ -5,9 +5,9 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/inbox"
+	"herald/internal/membership"
 	"herald/internal/operate/retention"
 	"herald/internal/redis/janitor"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )

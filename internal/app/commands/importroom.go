@@ -11,10 +11,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/inbox"
+	"herald/internal/membership"
 	"herald/internal/operate/backup"
 	"herald/internal/redis/box"
 	"herald/internal/redis/janitor"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )

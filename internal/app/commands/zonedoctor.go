@@ -7,7 +7,7 @@ import (
 
 	"herald/internal/app"
 	"herald/internal/base/zones"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisinfo"
 	"herald/internal/redis/redisx"
 )

@@ -13,7 +13,7 @@ import (
 
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/live"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisx"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/delivery/sendcontrol"
+	"herald/internal/membership"
 	"herald/internal/redis/keyschema"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 

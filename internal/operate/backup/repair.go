@@ -11,10 +11,10 @@ import (
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/delivery/unsent"
 	"herald/internal/login/logouts"
+	"herald/internal/membership"
 	"herald/internal/recipients"
 	"herald/internal/redis/janitor"
 	"herald/internal/redis/keyschema"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 

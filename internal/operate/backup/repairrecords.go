@@ -13,8 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/inbox"
+	"herald/internal/membership"
 	"herald/internal/redis/keyschema"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 

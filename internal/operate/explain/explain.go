@@ -21,6 +21,7 @@ import (
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
+	"herald/internal/membership"
 	"herald/internal/notify"
 	"herald/internal/publishing/broadcast"
 	"herald/internal/publishing/broker"
@@ -28,7 +29,6 @@ import (
 	"herald/internal/recipients"
 	"herald/internal/recipients/topics"
 	"herald/internal/recipients/workspaces"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 

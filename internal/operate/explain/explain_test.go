@@ -18,10 +18,10 @@ import (
 	"herald/internal/delivery"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
+	"herald/internal/membership"
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
 	"herald/internal/publishing/schedule"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 )
 

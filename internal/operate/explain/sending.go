@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"herald/internal/delivery"
+	"herald/internal/membership"
 	"herald/internal/notify/via"
-	"herald/internal/redis/membership"
 )
 
 // sendingPauses counts the nodes that have responded, and how many of them have HERALD_SENDING=paused.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"herald/internal/membership"
 	"herald/internal/notify"
 	"herald/internal/publishing/broker"
 	"herald/internal/publishing/schedule"
-	"herald/internal/redis/membership"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/brokertest"
 	"herald/internal/testing/redistest"

@@ -12,7 +12,7 @@ import (
 	"herald/internal/base/capacity"
 	"herald/internal/base/processors"
 	"herald/internal/delivery"
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisx"
 	"herald/internal/server/api/module"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisx"
 )
 

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"herald/internal/redis/membership"
+	"herald/internal/membership"
 	"herald/internal/redis/redisx"
 )
 

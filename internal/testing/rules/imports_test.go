@@ -50,8 +50,8 @@ var layers = [][]string{
 	{"internal/recipients"},
 	{"internal/delivery", "internal/stream"},
 	{"internal/inbox", "internal/live", "internal/login"},
-	{"internal/pubsub", "internal/queue", "auth", "hub", "limiter", "sessions"},
-	{"internal/notify", "internal/redis", "internal/net", "sdk"},
+	{"internal/membership", "internal/pubsub", "internal/queue", "auth", "hub", "limiter", "sessions"},
+	{"internal/notify", "internal/permits", "internal/redis", "internal/net", "sdk"},
 	{"internal/base", "patterns/cache", "patterns/lock", "patterns/idempotent", "web"},
 }
 
@@ -79,7 +79,7 @@ var narrowRules = []struct {
 	{"internal/app/config", slices.Concat(vocabulary, []string{"internal/server/api/module"}), "it reads the fields of any struct", "internal/server"},
 	{"internal/server/api/module", slices.Concat(vocabulary, tools, []string{"auth", "internal/delivery"}), "a module is described without any feature", "internal/publishing/broker"},
 	{"hub", vocabulary, "open connections are tested without Redis and HTTP", "internal/redis/redisx"},
-	{"limiter", tools, "a limit counts subjects of any kind", "internal/notify"},
+	{"limiter", slices.Concat(tools, []string{"internal/permits"}), "a limit counts subjects of any kind", "internal/notify"},
 	{"internal/queue", tools, "a queue does not depend on what its entries mean", "internal/notify"},
 	{"auth", vocabulary, "credentials are checked without Redis and HTTP", "internal/redis/redisx"},
 	{"internal/stream/transport", tools, "moving bytes does not depend on their content", "internal/notify"},

@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"herald/internal/redis/permits"
+	"herald/internal/permits"
 	"herald/internal/redis/redisx"
 	"herald/internal/testing/redistest"
 	"herald/limiter"
