@@ -28,8 +28,8 @@ func TestJSLint(t *testing.T) {
 		{"a new test gets the linter", map[string]string{"tests/new.mjs": unused}, "no-unused-vars"},
 		{"new source gets strict types", map[string]string{"examples/new.js": untyped}, "examples/new.js(1,23): error TS7006"},
 		{"exempt files and the types of tests are not checked", map[string]string{
-			"web/format.js": unused + untyped, "web/third_party/any.js": unused, "tests/new.mjs": untyped,
-			"web/new.js": "export {twice} from './format.js';\n",
+			"web/admin/format.js": unused + untyped, "web/third_party/any.js": unused, "tests/new.mjs": untyped,
+			"web/new.js": "export {twice} from './admin/format.js';\n",
 		}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -15,7 +15,7 @@ func TestOperatorsPagesTakeColorsAndTypeFromTheBrand(t *testing.T) {
 
 	ownValue := regexp.MustCompile(`[: ]#[0-9a-f]{3,8}[;)]|font(-size)?: [^;/]*\d(px|r?em)|serif`)
 	for _, name := range []string{"dashboard.css", "queues.css", "user.css", "failures.css", "kinds.css"} {
-		found := ownValue.FindAll(mustRead(name), -1)
+		found := ownValue.FindAll(mustRead("admin/"+name), -1)
 		if len(found) > 0 {
 			t.Errorf("%s has its own colors or type: %q", name, found)
 		}

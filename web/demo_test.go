@@ -16,7 +16,7 @@ func TestDemoTakesItsColorsAndTypeFromTheBrand(t *testing.T) {
 
 	ownValue := regexp.MustCompile(`#[0-9a-f]{3,8}\b|(rgb|oklch|hsl)\(|serif|font(-size)?: (\d00 )?[\d.]+(r?em|px)`)
 	for _, name := range []string{"demo.css", "email.css"} {
-		found := ownValue.FindAll(mustRead(name), -1)
+		found := ownValue.FindAll(mustRead("demo/"+name), -1)
 		if len(found) > 0 {
 			t.Errorf("%s has values of its own: %q", name, found)
 		}

@@ -1,5 +1,5 @@
 // Package web embeds the files for browsers: herald.js and inbox.js, the client library and the
-// inbox for any page, the demo page that uses them, and the operators' dashboard. The first two are
+// inbox for any page, the demo page that uses them (demo/), and the operators' pages (admin/). The first two are
 // of the npm package in client/, built and committed. All work under `default-src
 // 'self'; base-uri 'none'; frame-ancestors 'none'; form-action 'self'`: nothing is inline,
 // and nothing is loaded from other sites.
@@ -19,17 +19,24 @@ import (
 	"strings"
 )
 
-//go:embed brand.css index.html demo.css demo.js answer.js arrivals.js board.js cards.js pane.js price.js scenes.js switcher.js tab.js avatar.svg favicon.svg dashboard.html dashboard.css dashboard.js format.js nodes.js
+//go:embed brand.css favicon.svg demo admin
 //go:embed client/dist/*.js client/dist/*.js.map
-//go:embed channels.js jobs.js confirm.js repairs.js search.js key.js load.js storage.js user.html user.css user.js timeline.js profile.js failures.html failures.css failures.js failurerows.js
-//go:embed email.html email.css comment.html
-//go:embed kinds.html kinds.css kinds.js queues.css queues.js flows.js sending.js course.js discard-span.js remainder.js doubleclick.js
 //go:embed third_party/uplot/uPlot.iife.min.js third_party/uplot/uPlot.min.css third_party/uplot/LICENSE
 var files embed.FS
 
 // Served at /assets/<name>, those of the client also at /<name>. The page names them by
 // absolute path, since it is itself served at / and /demo/as/<user>/.
-var assets = load(append(clientFiles(), "brand.css", "demo.css", "email.css", "demo.js", "answer.js", "arrivals.js", "board.js", "cards.js", "pane.js", "price.js", "doubleclick.js", "scenes.js", "switcher.js", "tab.js", "avatar.svg", "favicon.svg")...)
+var assets = load(slices.Concat(clientFiles(), sharedFiles, assetFiles("demo"))...)
+
+// sharedFiles are used by both the demo and the operators' pages.
+var sharedFiles = []string{"brand.css", "favicon.svg", "admin/doubleclick.js"}
+
+// assetFiles returns the paths of the scripts, styles and pictures in a folder.
+func assetFiles(folder string) []string {
+	names, _ := fs.Glob(files, folder+"/*") // fails only for a bad pattern
+
+	return slices.DeleteFunc(names, func(name string) bool { return contentTypes[path.Ext(name)] == "" })
+}
 
 // clientFiles returns the paths of the npm package's scripts and source maps, except those that need a bundler.
 func clientFiles() []string {
@@ -48,13 +55,11 @@ func ClientAssets() (names []string) {
 }
 
 // dashboardAssets are served at /assets/<name> of the admin listener, and there only.
-var dashboardAssets = load("brand.css", "dashboard.css", "dashboard.js", "format.js", "nodes.js", "channels.js", "jobs.js", "key.js", "load.js", "storage.js",
-	"confirm.js", "repairs.js", "search.js",
-	"user.css", "user.js", "timeline.js", "profile.js", "failures.css", "failures.js", "failurerows.js", "favicon.svg",
-	"kinds.css", "kinds.js", "queues.css", "queues.js", "flows.js", "sending.js", "course.js", "discard-span.js", "remainder.js", "doubleclick.js",
-	"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css")
+var dashboardAssets = load(slices.Concat(sharedFiles, assetFiles("admin"), chartFiles)...)
 
-var dashboard, user, failures = mustRead("dashboard.html"), mustRead("user.html"), mustRead("failures.html")
+var chartFiles = []string{"third_party/uplot/uPlot.iife.min.js", "third_party/uplot/uPlot.min.css"}
+
+var dashboard, user, failures = mustRead("admin/dashboard.html"), mustRead("admin/user.html"), mustRead("admin/failures.html")
 
 var pageOn, pageOff = pages()
 
@@ -100,11 +105,11 @@ func User() []byte { return user }
 func Failures() []byte { return failures }
 
 // Kinds is the operators' page of figures by kind, text/html in UTF-8. It reads /kinds.json beside it.
-func Kinds() []byte { return mustRead("kinds.html") }
+func Kinds() []byte { return mustRead("admin/kinds.html") }
 
 // EmailPreview returns the html/template of the demo's e-mail preview, and the comment that it begins with.
 func EmailPreview() (page, comment string) {
-	return string(mustRead("email.html")), string(mustRead("comment.html"))
+	return string(mustRead("demo/email.html")), string(mustRead("demo/comment.html"))
 }
 
 // DashboardAsset is Asset for the dashboard's files.
@@ -132,7 +137,7 @@ var contentTypes = map[string]string{
 }
 
 func pages() (on, off []byte) {
-	on = mustRead("index.html")
+	on = mustRead("demo/index.html")
 	marker := []byte(`data-demo="on"`)
 	if bytes.Count(on, marker) != 1 {
 		panic("web: index.html must say data-demo=\"on\" once")

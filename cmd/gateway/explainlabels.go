@@ -28,7 +28,7 @@ func (x explainCommand) askLabels(transport *http.Transport, address, key string
 	return info.ChannelLabels
 }
 
-// channelMention matches the places where the timeline's sentences name channels, as withChannelLabels in web/format.js does.
+// channelMention matches the places where the timeline's sentences name channels, as withChannelLabels in web/admin/format.js does.
 var (
 	channelMention = regexp.MustCompile(`\b(via|channel|turn on) ((?:[a-z]+(?:,| or| and) )*[a-z]+)\b`)
 	lowercaseWord  = regexp.MustCompile(`[a-z]+`)

@@ -10,7 +10,7 @@ import (
 	"herald/internal/recipients/workspaces"
 )
 
-// demoWorkspaces are the workspaces that web/switcher.js offers. They are built in, because the demo may run on a real
+// demoWorkspaces are the workspaces that web/demo/switcher.js offers. They are built in, because the demo may run on a real
 // deployment's Redis, where it must not register or replace a workspace.
 var demoWorkspaces = map[string]workspaces.Workspace{
 	"demo-acme":   {Name: "Acme", Accent: "#c2410c"},

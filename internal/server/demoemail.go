@@ -23,7 +23,7 @@ const demoEmailCSP = "default-src 'none'; img-src http: https:; style-src 'self'
 
 const demoComment = `{"title":"Login fails on Safari","text":"This is message.text, which the inbox shows.","url":"/"}`
 
-// emailPreviewPage is the data for the template web/email.html.
+// emailPreviewPage is the data for the template web/demo/email.html.
 type emailPreviewPage struct {
 	Given    email.Content
 	Mail     delivery.EmailPreview

@@ -3,7 +3,7 @@ import { $, bytes, channelName, element, moment, withChannelLabels } from './for
 import { labels, time } from './timeline.js';
 
 /**
- * @typedef {import('./client/src/server/schema.js').Preferences & {emailSchedule?: Record<string, string>, digestAt?: string,
+ * @typedef {import('../client/src/server/schema.js').Preferences & {emailSchedule?: Record<string, string>, digestAt?: string,
  *   unsubscribed?: string[]}} Preferences
  * @typedef {{email: string, locale?: string, timezone?: string, bounced?: {at: number, detail: string}}} Contact
  * @typedef {{openedAt: string, transport: string, session?: string, position?: number, waitingBytes?: number}} Connection

@@ -5,7 +5,7 @@ import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Arrivals} from './arrivals.js';
 import {Cards} from './cards.js';
-import './doubleclick.js';
+import '/assets/doubleclick.js';
 import {curl, format, keepInAddress, notificationPath, phrase, scenes} from './scenes.js';
 import {Switcher} from './switcher.js';
 

@@ -3,7 +3,7 @@ import { $, counted, element, fill, moment } from './format.js';
 import { watch } from './load.js';
 import { report } from './nodes.js';
 
-/** @typedef {import('./client/src/server/schema.js').Broadcast} Job */
+/** @typedef {import('../client/src/server/schema.js').Broadcast} Job */
 
 const namedTopics = 3;
 
