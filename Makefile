@@ -138,9 +138,6 @@ release: ## dist/: archives for linux and darwin, amd64 and arm64, their modules
 site: ## the manual as a website with search, in site/dist
 	@scripts/deps.sh site node site/build.js
 
-notices: ## THIRD_PARTY_NOTICES, from the licences of what the gateway links
-	scripts/notices.sh >THIRD_PARTY_NOTICES
-
 screenshots: deps ## take the manual's pictures in artefacts/img; PICTURES="inbox toast" copies those to docs/img
 	mkdir -p artefacts/img
 	go test -count=1 -run 'PicturesOfThePages|Screenshots|FailuresPageGroups' ./tests/e2e -pictures $(CURDIR)/artefacts/img

@@ -1,4 +1,4 @@
-# One pull request a week for each ecosystem. After one for Go, run `make notices`; after one for the client, its build.
+# One pull request a week for each ecosystem. After one for the client, run its build.
 version: 2
 updates:
   - package-ecosystem: gomod

@@ -8,6 +8,7 @@ RUN go mod download
 COPY . .
 # Go's own time zone rules can be a year old. This step follows COPY, so that each release fetches them anew.
 RUN apk add --no-cache --upgrade tzdata
+RUN sh scripts/notices.sh >/THIRD_PARTY_NOTICES
 ARG VERSION=dev
 ARG TARGETOS
 ARG TARGETARCH
@@ -20,6 +21,7 @@ FROM valkey/valkey:9-alpine AS data
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /gateway /gateway
+COPY --from=build /THIRD_PARTY_NOTICES /THIRD_PARTY_NOTICES
 RUN mkdir -m 700 /var/lib/herald && chown 65532:65532 /var/lib/herald
 VOLUME /var/lib/herald
 # For the commands of docker exec, which bypasses the entry point.
@@ -34,13 +36,14 @@ HEALTHCHECK --interval=5s --timeout=3s --start-period=10s --retries=3 CMD ["/gat
 # As a flag, --data stops a release that lacks it, whatever HERALD_UNKNOWN says.
 ENTRYPOINT ["/gateway","--data=/var/lib/herald"]
 
-# The last stage is the default: only the program, time zone rules, and the certificate authorities for rediss://.
+# The last stage is the default: only the program, its notices, time zone rules, and the certificate authorities for rediss://.
 FROM scratch
 # An import copies a pipe to /tmp, to validate it before it stores anything.
 COPY --from=build /empty/ /
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /gateway /gateway
+COPY --from=build /THIRD_PARTY_NOTICES /THIRD_PARTY_NOTICES
 # Makes the gateway count as public, as if HERALD_LISTEN were set. That setting itself would expose the demo.
 ENV container=oci
 # A number: without a passwd file the runtime could not see that the user is not root.

@@ -1,18 +1,19 @@
 #!/bin/sh
 # manual.sh DIRECTORY: creates the documentation of a release archive, whose reader has the
 # program but no source. It copies the pages, deploy/, the Python SDK, examples/backend and the
-# licences, and in each page
+# licence, writes THIRD_PARTY_NOTICES, and in each page
 #   - omits the lines from <!-- checkout: begin --> to <!-- checkout: end -->,
 #   - calls ./gateway where a checkout runs or builds it,
 #   - says above the other commands that they need a checkout,
 #   - and replaces a link to a file that is not copied with the file's path.
-# Needs GNU sed.
+# Needs Go and GNU sed.
 set -eu
 mkdir "$1"
 to=$(cd "$1" && pwd -P)
 cd "$(dirname "$0")/.."
-git ls-files -z README.md CHANGELOG.md SECURITY.md LICENSE THIRD_PARTY_NOTICES docs deploy \
+git ls-files -z README.md CHANGELOG.md SECURITY.md LICENSE docs deploy \
 	internal/channel/email/template sdk/python examples/backend ':!deploy/Dockerfile' | xargs -0 cp --parents -t "$to"
+scripts/notices.sh >"$to/THIRD_PARTY_NOTICES"
 cd "$to"
 
 find . -name '*.md' | while read -r page; do

@@ -90,6 +90,25 @@ func TestImagesHaveTheDistributionsZoneRules(t *testing.T) {
 	}
 }
 
+func TestImagesHaveTheThirdPartyNotices(t *testing.T) {
+	file := parseDockerfile(t)
+	script, output, _ := strings.Cut(argument(t, file.build, "RUN sh "), " >")
+
+	cmd := exec.CommandContext(t.Context(), "sh", script)
+	cmd.Dir = buildContext(t)
+
+	notices, err := cmd.CombinedOutput()
+	if err != nil || !strings.Contains(string(notices), "github.com/gofiber/fiber/v2") {
+		t.Errorf("%s: %v\n%.500s", script, err, notices)
+	}
+
+	for _, stage := range [][]string{file.data, file.final} {
+		if target := argument(t, stage, "COPY --from=build "+output+" "); target != "/THIRD_PARTY_NOTICES" {
+			t.Errorf("%s has the notices in %s", stage[0], target)
+		}
+	}
+}
+
 // user is the numeric USER of the image.
 func user(t *testing.T, stage []string) (uid, gid uint32) {
 	t.Helper()

@@ -184,11 +184,14 @@ func TestUnknownTargetsAndMissingPaths(t *testing.T) {
 func TestNoticesNameWhatTheGatewayLinks(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sh", "scripts/notices.sh")
 	cmd.Dir = top
-	want, err := cmd.Output()
+	notices, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("scripts/notices.sh: %v\n%s", err, stderr(err))
 	}
-	if document(t, "THIRD_PARTY_NOTICES") != string(want) {
-		t.Error("THIRD_PARTY_NOTICES is out of date: run `make notices`")
+
+	for _, name := range []string{"Go standard library", "github.com/redis/go-redis/v9 v9.", "web/third_party/uplot"} {
+		if !strings.Contains(string(notices), "=\n"+name) {
+			t.Errorf("the notices lack %s", name)
+		}
 	}
 }
