@@ -202,7 +202,7 @@ services:
   # Writes the API keys into a volume: those of HERALD_API_KEYS, or else a random one, which
   # stays the same until the volume is removed.
   keys:
-    image: redis:7-alpine   # for its shell
+    image: redis:8-alpine   # for its shell
     network_mode: none
     environment:
       HERALD_API_KEYS:
@@ -232,7 +232,7 @@ services:
         TEXT
 
   redis:
-    image: redis:7-alpine
+    image: redis:8-alpine
     restart: unless-stopped
     # noeviction: a full Redis refuses what it cannot store (503) instead of
     # silently dropping sessions and logs. Without maxmemory it never counts as full.

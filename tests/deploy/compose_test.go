@@ -452,7 +452,7 @@ func TestComposeHoldsNoSecret(t *testing.T) {
 func TestComposeRedisKeepsWhatItAcknowledged(t *testing.T) {
 	p := compose(t, nil)
 	s := p.Services["redis"]
-	if !strings.HasPrefix(s.Image, "redis:7") || len(s.Command) == 0 || s.Command[0] != "redis-server" {
+	if !strings.HasPrefix(s.Image, "redis:8") || len(s.Command) == 0 || s.Command[0] != "redis-server" {
 		t.Fatalf("redis runs %s %v", s.Image, s.Command)
 	}
 	if len(s.Volumes) != 1 || s.Volumes[0].Source != "redis" || s.Volumes[0].Target != "/data" {
