@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +9,8 @@ import (
 	"unicode"
 
 	"golang.org/x/term"
+
+	"herald/internal/base/plainjson"
 )
 
 func onTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
@@ -36,11 +36,8 @@ func note(format string, a ...any) {
 
 // jsonLine returns v as compact JSON and a line break.
 func jsonLine(v any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return b.Bytes(), err
+	text, err := plainjson.Marshal(v)
+	return append(text, '\n'), err
 }
 
 // printJSON writes v as one line. It escapes all control characters, because a pipe may end at a terminal.

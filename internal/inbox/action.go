@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"herald/internal/base/plainjson"
 	"herald/internal/notify"
 	"herald/internal/redis/redisx"
 )
@@ -111,7 +111,7 @@ func (b *Boxes) Act(ctx context.Context, userID, device string, id notify.ID, ac
 // take runs action.lua with the revision of o, and again with newer ones while they allow the action. If
 // one does not, it returns that offer, and a State that has not Moved.
 func (b *Boxes) take(ctx context.Context, userID, device string, id notify.ID, action string, o offer) (State, offer, error) {
-	op := &operation{b: b, userID: userID, device: device, id: id, action: jsonString(action)}
+	op := &operation{b: b, userID: userID, device: device, id: id, action: plainjson.Quote(action)}
 	within, events := b.changeTime(), [2]*string{&op.actionEvent, &op.readEvent}
 	var stored [2]func(context.Context, []string)
 	for i, e := range []Events{b.o.ActionEvents, b.o.ReadEvents} {
@@ -153,13 +153,4 @@ func (b *Boxes) take(ctx context.Context, userID, device string, id notify.ID, a
 	stored[0](ctx, nil)
 	stored[1](ctx, nil)
 	return State{}, o, refusal
-}
-
-// jsonString encodes s as the other strings of a frame are, without escaping HTML.
-func jsonString(s string) string {
-	var text strings.Builder
-	enc := json.NewEncoder(&text)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(s) // a string cannot fail
-	return strings.TrimSuffix(text.String(), "\n")
 }

@@ -3,6 +3,7 @@ package inbox
 import (
 	"strings"
 
+	"herald/internal/base/plainjson"
 	"herald/internal/notify"
 )
 
@@ -12,7 +13,7 @@ func CollapseName(key string) string {
 	if key == "" {
 		return ""
 	}
-	quoted := jsonString(key)
+	quoted := plainjson.Quote(key)
 	return unicodeEscapes.Replace(quoted[1 : len(quoted)-1])
 }
 
@@ -24,7 +25,7 @@ func ScopedCollapseName(d *notify.Draft) string {
 		return name
 	}
 
-	return name + strings.TrimSuffix(jsonString(d.Workspace), `"`)
+	return name + strings.TrimSuffix(plainjson.Quote(d.Workspace), `"`)
 }
 
 var unicodeEscapes = strings.NewReplacer(`\\`, `\u005c`, `\"`, `\u0022`)

@@ -1,10 +1,11 @@
 package notify
 
 import (
-	"bytes"
 	"encoding/json"
 	"strconv"
 	"strings"
+
+	"herald/internal/base/plainjson"
 )
 
 // The frames of the wire protocol, as docs/protocol.md describes them. A
@@ -258,11 +259,7 @@ func appendString(dst []byte, s string) []byte {
 	if plain {
 		return append(append(append(dst, '"'), s...), '"')
 	}
-	var buf bytes.Buffer
-	enc := json.NewEncoder(&buf)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(s) // a string cannot fail
-	return append(dst, bytes.TrimSuffix(buf.Bytes(), []byte("\n"))...)
+	return append(dst, plainjson.Quote(s)...)
 }
 
 // once refuses a member that appears twice. Otherwise it returns err with the member's name.

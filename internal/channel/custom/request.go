@@ -1,11 +1,11 @@
 package custom
 
 import (
-	"bytes"
 	"encoding/json"
 	"net/url"
 	"time"
 
+	"herald/internal/base/plainjson"
 	"herald/internal/delivery"
 	"herald/internal/delivery/display"
 	"herald/internal/delivery/pushtext"
@@ -64,10 +64,7 @@ func encode(channel *Declaration, m delivery.Message, locale string, app *url.UR
 		}
 	}
 
-	var encoded bytes.Buffer
-	encoder := json.NewEncoder(&encoded)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(request{"channel.message", now.UTC().Format(time.RFC3339Nano), d}) // cannot fail, because the frames are valid JSON
+	encoded, _ := plainjson.Marshal(request{"channel.message", now.UTC().Format(time.RFC3339Nano), d}) // cannot fail, because the frames are valid JSON
 
-	return bytes.TrimSpace(encoded.Bytes()), listing
+	return encoded, listing
 }

@@ -6,13 +6,11 @@
 package webhook
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -25,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"herald/internal/base/plainjson"
 	"herald/internal/delivery"
 	"herald/internal/delivery/outbox"
 	"herald/internal/net/fetch"
@@ -245,15 +244,11 @@ func (e *Event) encode() ([]byte, error) {
 	data := map[string]any{}
 	maps.Copy(data, e.Data)
 	data["userId"] = e.UserID
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // a message keeps its text
-	err := enc.Encode(struct {
+	return plainjson.Marshal(struct {
 		Type      string         `json:"type"`
 		Timestamp string         `json:"timestamp"`
 		Data      map[string]any `json:"data"`
 	}{e.Type, e.Time.UTC().Format(time.RFC3339Nano), data})
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), err
 }
 
 // Presence sends user.online or user.offline. It is presence.Options.Report.

@@ -3,19 +3,16 @@
 package pushjson
 
 import (
-	"bytes"
-	"encoding/json"
 	"sort"
 	"unicode/utf8"
+
+	"herald/internal/base/plainjson"
 )
 
 // Marshal encodes a payload of strings and integers, without escaping HTML characters.
 func Marshal(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // cannot fail for strings and integers
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	text, _ := plainjson.Marshal(v) // cannot fail for strings and integers
+	return text
 }
 
 // Size returns the length of a string's JSON encoding in bytes, without the quotes.

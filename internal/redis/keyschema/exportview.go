@@ -1,11 +1,12 @@
 package keyschema
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
 	"strconv"
 	"time"
+
+	"herald/internal/base/plainjson"
 )
 
 // View says how a family of keys appears in the export of a user's data. A view lists the fields that it shows, so a
@@ -37,12 +38,7 @@ func (i Item) MarshalJSON() ([]byte, error) {
 	fields := map[string]any(maps.Clone(i))
 	maps.DeleteFunc(fields, func(_ string, value any) bool { return value == nil || value == "" })
 
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(fields)
-
-	return text.Bytes(), err
+	return plainjson.Marshal(fields)
 }
 
 // unreadable replaces damaged data in an export. The raw bytes might be a secret, and one damaged entry must not block
