@@ -85,15 +85,7 @@ func (s *Store) unindex(ctx context.Context, userID string, handles []string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
-	_ = s.rdb.ZRem(ctx, s.indexKey(userID), anys(handles)...).Err()
-}
-
-func anys(list []string) []any {
-	members := make([]any, len(list))
-	for i, v := range list {
-		members[i] = v
-	}
-	return members
+	_ = s.rdb.ZRem(ctx, s.indexKey(userID), redisx.AppendArgs(nil, handles)...).Err()
 }
 
 // runEach runs a script for each session within one budget.

@@ -93,7 +93,7 @@ func (s *Store) removeDead(ctx context.Context, users []swept, indexes []string)
 	gone := make([]*redis.IntCmd, len(users))
 	redisx.PipelineEach(ctx, s.rdb, indexes, func(p redisx.Pipeline, i int) {
 		if len(users[i].dead) > 0 {
-			gone[i] = p.ZRem(ctx, indexes[i], anys(users[i].dead)...)
+			gone[i] = p.ZRem(ctx, indexes[i], redisx.AppendArgs(nil, users[i].dead)...)
 		}
 	})
 	for _, cmd := range gone {

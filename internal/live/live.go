@@ -119,9 +119,7 @@ func (s *Store) call(tag string, userIDs []string, args ...any) redisx.Call {
 	command, channel := s.o.Bus.ResourceChannel(tag)
 
 	args = append([]any{command, channel}, args...)
-	for _, userID := range userIDs {
-		args = append(args, userID)
-	}
+	args = redisx.AppendArgs(args, userIDs)
 
 	var keys []string
 	for _, family := range []*keyschema.Family{updateFamily, grantsFamily, viewersFamily, leasesFamily, listFamily, idsFamily} {

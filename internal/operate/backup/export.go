@@ -94,8 +94,7 @@ type serverState struct {
 func (b *Backup) stateOf(ctx context.Context, server redisx.Commands) (s serverState) {
 	ctx, cancel := context.WithTimeout(ctx, b.o.Budget)
 	defer cancel()
-	_, rest, _ := strings.Cut(server.Info(ctx, "server").Val(), "\nrun_id:")
-	s.run, _, _ = strings.Cut(rest, "\r")
+	s.run = redisx.InfoField(server.Info(ctx, "server").Val(), "run_id")
 	var err error
 	if s.keys, err = server.DBSize(ctx).Result(); err != nil {
 		s.keys = -1

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -114,8 +112,8 @@ func (b *Broadcasts) readRoom(ctx context.Context, last *memoryReading) *memoryR
 	all.Wait()
 
 	for _, info := range infos {
-		if limit := infoNumber(info, "maxmemory"); limit > 0 {
-			r.bytes = min(r.bytes, limit/10*9-infoNumber(info, "used_memory")+infoNumber(info, "mem_not_counted_for_evict"))
+		if limit := redisx.InfoNumber(info, "maxmemory"); limit > 0 {
+			r.bytes = min(r.bytes, limit/10*9-redisx.InfoNumber(info, "used_memory")+redisx.InfoNumber(info, "mem_not_counted_for_evict"))
 		}
 	}
 
@@ -123,11 +121,4 @@ func (b *Broadcasts) readRoom(ctx context.Context, last *memoryReading) *memoryR
 	r.allowance.Store(r.bytes / 2)
 
 	return r
-}
-
-func infoNumber(info, name string) int64 {
-	_, rest, _ := strings.Cut(info, "\n"+name+":")
-	text, _, _ := strings.Cut(rest, "\r")
-	n, _ := strconv.ParseInt(text, 10, 64)
-	return n
 }

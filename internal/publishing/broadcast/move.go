@@ -93,9 +93,7 @@ func (b *Broadcasts) writeChunk(ctx context.Context, t transfer, token, after st
 		redisx.Flag(t.keepsRecord), redisx.Flag(t.evenIfFull),
 	}
 	if !p.more {
-		for _, value := range p.fields {
-			args = append(args, value)
-		}
+		args = redisx.AppendArgs(args, p.fields)
 	}
 
 	reply, err := b.runScript(ctx, moveWriteScript, t.to.keys(), args...)

@@ -236,9 +236,7 @@ func (s *Scheduler) addAtOnce(ctx context.Context, a *adding, f Fence, deadline 
 		Keys: slices.Concat(keys, a.hashes, records, []string{f.Key}),
 		Args: []any{deadline, f.Token, s.o.MaxPerUser, s.indexLife().Milliseconds(), list, keyed},
 	}
-	for _, entry := range a.entries {
-		call.Args = append(call.Args, entry)
-	}
+	call.Args = redisx.AppendArgs(call.Args, a.entries)
 
 	v := s.eval(ctx, addScript, []redisx.Call{call}, false)[0]
 	if v.err != nil {

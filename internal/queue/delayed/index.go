@@ -103,9 +103,7 @@ func (q *Queue) lookup(ctx context.Context, shard int, user string) ([]string, e
 
 	args := []any{user, q.o.Lease.Milliseconds()}
 	q.mu.Lock()
-	for _, delay := range slices.Concat(q.delays[shard], q.scannedDelays) {
-		args = append(args, delay)
-	}
+	args = redisx.AppendArgs(args, slices.Concat(q.delays[shard], q.scannedDelays))
 	q.mu.Unlock()
 
 	return q.runIndexed(ctx, lookupScript, shard, args...).StringSlice()

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"herald/internal/queue/due"
+	"herald/internal/redis/redisx"
 )
 
 // siftedClaims is how many entries one claim takes with Options.Sift. The shards of a server are claimed
@@ -70,10 +71,7 @@ func (r *removal) Next(ctx context.Context) (more bool, _ error) {
 }
 
 func (r *removal) remove(ctx context.Context) error {
-	entries := make([]any, len(r.stored))
-	for i, entry := range r.stored {
-		entries[i] = entry
-	}
+	entries := redisx.AppendArgs(nil, r.stored)
 
 	return r.q.runIndexed(ctx, removeScript, r.shard, entries...).Err()
 }

@@ -56,9 +56,7 @@ func (s *Store) leave(ctx context.Context, topic string, userIDs []string) error
 	ctx, cancel := context.WithTimeout(ctx, s.o.Budget)
 	defer cancel()
 	args := []any{leavingLife.Milliseconds()}
-	for _, userID := range userIDs {
-		args = append(args, userID)
-	}
+	args = redisx.AppendArgs(args, userIDs)
 	n, err := leaveScript.Run(ctx, s.rdb, []string{s.keys.Members(topic), s.keys.Leaving(topic)}, args...).Uint64()
 	if err != nil {
 		return redisx.Unavailable("delete a topic", err)

@@ -100,9 +100,7 @@ func (s *Store) existing(ctx context.Context, list []Membership) (found []Member
 	cmds, err := s.send(ctx, "check memberships", func(p redisx.Pipeline) {
 		eachTopic(list, func(topic string, userIDs []string) {
 			args := []any{"zmscore", s.keys.Members(topic)} // ZMScore would return 0 for a missing member too
-			for _, userID := range userIDs {
-				args = append(args, userID)
-			}
+			args = redisx.AppendArgs(args, userIDs)
 			p.Do(ctx, args...)
 		})
 	})

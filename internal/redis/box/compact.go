@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"herald/internal/base/retry"
+	"herald/internal/redis/redisx"
 )
 
 // The compactor makes the Redis server rewrite its data files when disk space is tight, and after users have been
@@ -149,16 +150,16 @@ func (c *compactor) sample() (sample, error) {
 		return sample{}, err
 	}
 
-	micros, err := strconv.ParseInt(infoField(info, "server_time_usec"), 10, 64)
+	micros, err := strconv.ParseInt(redisx.InfoField(info, "server_time_usec"), 10, 64)
 	if err != nil {
 		return sample{}, err
 	}
-	memory, err := strconv.ParseUint(infoField(info, "used_memory"), 10, 64)
+	memory, err := strconv.ParseUint(redisx.InfoField(info, "used_memory"), 10, 64)
 	if err != nil {
 		return sample{}, err
 	}
 
-	busy := infoField(info, "aof_rewrite_in_progress") != "0" || infoField(info, "rdb_bgsave_in_progress") != "0"
+	busy := redisx.InfoField(info, "aof_rewrite_in_progress") != "0" || redisx.InfoField(info, "rdb_bgsave_in_progress") != "0"
 	return sample{disk: c.disk(), memory: memory, now: time.UnixMicro(micros), busy: busy}, nil
 }
 

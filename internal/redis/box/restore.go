@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"herald/internal/base/system"
+	"herald/internal/redis/redisx"
 )
 
 // A restore builds a data directory inside the real one, and has a server load it. Three renames follow:
@@ -111,8 +112,8 @@ func (t *Trial) Load(ctx context.Context, use func(socket string) error) error {
 		case <-time.After(5 * poll):
 		}
 		info, err := ask(s.Address, "INFO", "memory")
-		used, _ := strconv.ParseUint(infoField(info, "used_memory"), 10, 64) // or 0
-		if limit, _ := strconv.ParseUint(infoField(info, "maxmemory"), 10, 64); limit > 0 && used > limit {
+		used, _ := strconv.ParseUint(redisx.InfoField(info, "used_memory"), 10, 64) // or 0
+		if limit, _ := strconv.ParseUint(redisx.InfoField(info, "maxmemory"), 10, 64); limit > 0 && used > limit {
 			return fmt.Errorf("the data needs more than the server's maxmemory of %s: raise that in %s", mebibytes(limit), t.real.overridePath())
 		}
 		loaded = loaded && err == nil // or ask again

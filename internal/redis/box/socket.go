@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"herald/internal/redis/redisx"
 )
 
 const (
@@ -145,15 +147,9 @@ func look(socket string) (_ State, maxMemory string, _ error) {
 	if err != nil {
 		return State{}, "", err
 	}
-	if infoField(info, "loading") == "0" {
-		return State{Phase: Ready}, infoField(info, "maxmemory"), nil
+	if redisx.InfoField(info, "loading") == "0" {
+		return State{Phase: Ready}, redisx.InfoField(info, "maxmemory"), nil
 	}
-	percent, _ := strconv.ParseFloat(infoField(info, "loading_loaded_perc"), 64) // or 0
+	percent, _ := strconv.ParseFloat(redisx.InfoField(info, "loading_loaded_perc"), 64) // or 0
 	return State{Phase: Loading, Percent: min(int(percent), 99)}, "", nil
-}
-
-func infoField(info, name string) string {
-	_, rest, _ := strings.Cut(info, "\n"+name+":")
-	value, _, _ := strings.Cut(rest, "\r")
-	return value
 }

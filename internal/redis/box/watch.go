@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"herald/internal/base/retry"
+	"herald/internal/redis/redisx"
 )
 
 const (
@@ -182,7 +183,7 @@ func (w *watcher) rewrite(ctx context.Context) error {
 	}
 
 	command := []string{"BGREWRITEAOF"}
-	if infoField(info, "aof_enabled") == "0" {
+	if redisx.InfoField(info, "aof_enabled") == "0" {
 		command = []string{"CONFIG", "SET", "appendonly", "yes"}
 	}
 	if _, err := ask(w.Address, command...); err != nil {
@@ -193,7 +194,7 @@ func (w *watcher) rewrite(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if infoField(info, "aof_last_bgrewrite_status") != "ok" {
+	if redisx.InfoField(info, "aof_last_bgrewrite_status") != "ok" {
 		return errors.New("the rewrite has failed")
 	}
 	return nil
@@ -206,7 +207,7 @@ func (w *watcher) awaitRewrite(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if infoField(info, "aof_rewrite_in_progress") == "0" && infoField(info, "aof_rewrite_scheduled") == "0" {
+		if redisx.InfoField(info, "aof_rewrite_in_progress") == "0" && redisx.InfoField(info, "aof_rewrite_scheduled") == "0" {
 			return info, nil
 		}
 	}

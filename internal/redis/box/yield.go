@@ -2,7 +2,6 @@ package box
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"herald/internal/redis/redisx"
@@ -42,10 +41,7 @@ func mustYield(ctx context.Context, rdb redisx.Commands) bool {
 	defer cancel()
 
 	info := rdb.Info(ctx, "persistence", "memory").Val()
-	number := func(name string) int64 {
-		n, _ := strconv.ParseInt(infoField(info, name), 10, 64) // 0 if the field is missing
-		return n
-	}
+	number := func(name string) int64 { return redisx.InfoNumber(info, name) }
 
 	if number("aof_rewrite_in_progress") == 0 && number("rdb_bgsave_in_progress") == 0 {
 		return false

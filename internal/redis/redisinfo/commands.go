@@ -3,6 +3,8 @@ package redisinfo
 import (
 	"slices"
 	"strings"
+
+	"herald/internal/redis/redisx"
 )
 
 // needed are the commands of the gateway's scripts. A test compares them with the scripts
@@ -15,11 +17,8 @@ var needed = words(`
 // optional are those of needed that the scripts can do without.
 var optional = []string{"copy", "pubsub", "zunionstore"}
 
-func words(text string) (list []any) {
-	for _, word := range strings.Fields(text) {
-		list = append(list, word)
-	}
-	return list
+func words(text string) []any {
+	return redisx.AppendArgs(nil, strings.Fields(text))
 }
 
 // missing returns those of needed that a server does not have: COMMAND INFO answers nil for

@@ -99,16 +99,12 @@ func (c *Client) run(ctx context.Context, keys []string, cmd *redis.Cmd) error {
 func evalSha(ctx context.Context, sha1 string, keys []string, args []any) *redis.Cmd {
 	all := make([]any, 0, 3+len(keys)+len(args))
 	all = append(all, "evalsha", sha1, len(keys))
-	for _, k := range keys {
-		all = append(all, k)
-	}
+	all = AppendArgs(all, keys)
 
 	// Like go-redis, expand a slice of strings that is the only argument.
 	if len(args) == 1 {
 		if list, isList := args[0].([]string); isList {
-			for _, text := range list {
-				all = append(all, text)
-			}
+			all = AppendArgs(all, list)
 			args = nil
 		}
 	}

@@ -2,6 +2,9 @@ package redisx
 
 import (
 	"context"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -173,4 +176,29 @@ func NodeAddr(server Commands) string {
 		return c.Options().NodeAddress
 	}
 	return ""
+}
+
+// AppendArgs appends values to the arguments of a command or script.
+func AppendArgs[T any](args []any, values []T) []any {
+	args = slices.Grow(args, len(values))
+	for _, value := range values {
+		args = append(args, value)
+	}
+
+	return args
+}
+
+// InfoField returns a field of the reply to INFO, or "" if it is missing.
+func InfoField(info, name string) string {
+	_, rest, _ := strings.Cut(info, "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+
+	return value
+}
+
+// InfoNumber returns an integer field of the reply to INFO, or 0 if it is missing.
+func InfoNumber(info, name string) int64 {
+	n, _ := strconv.ParseInt(InfoField(info, name), 10, 64)
+
+	return n
 }

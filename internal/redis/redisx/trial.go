@@ -50,9 +50,7 @@ const (
 // err is why the script could not run for another reason, such as ForbiddenKey or CROSSSLOT.
 func Try(ctx context.Context, rdb Commands, keys, commands []string) (missing []string, err error) {
 	args := []any{newestSyntax}
-	for _, c := range commands {
-		args = append(args, c)
-	}
+	args = AppendArgs(args, commands)
 	failed, err := trialScript.Eval(ctx, rdb, keys, args...).StringSlice()
 	switch {
 	case Forbidden(err) && !ForbiddenKey(err):
