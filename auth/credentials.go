@@ -223,8 +223,7 @@ func (e *expired) Unwrap() error { return e.error }
 
 // ExpiredUser returns whose token has expired, if err says so; otherwise "".
 func ExpiredUser(err error) string {
-	var e *expired
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*expired](err); ok {
 		return e.userID
 	}
 	return ""

@@ -57,8 +57,7 @@ func (r *refusal) Unwrap() []error {
 // Detail returns a short text for an HTTP answer. Of the request it holds at most the
 // Origin and the host, cut to 100 printable bytes. "" if err is not of this package.
 func Detail(err error) string {
-	var r *refusal
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*refusal](err); ok {
 		return r.detail
 	}
 	return ""

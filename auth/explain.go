@@ -459,8 +459,7 @@ func assign(name, value string) string {
 
 // cause is the reason behind a refusal.
 func cause(err error) string {
-	var r *refusal
-	if errors.As(err, &r) && r.cause != nil {
+	if r, ok := errors.AsType[*refusal](err); ok && r.cause != nil {
 		return r.cause.Error()
 	}
 	return Detail(err)

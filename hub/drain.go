@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/notify"
 )
 
@@ -77,15 +78,8 @@ func (s *Socket) isOpen() bool {
 
 // awaitEmpty waits until the last socket has left, d has passed or ctx ends.
 func (h *Hub) awaitEmpty(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-h.empty:
-	case <-ctx.Done():
+	if d > 0 {
+		wakeup.Wait(ctx, d, h.empty)
 	}
 }
 

@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/maphash"
@@ -124,24 +125,14 @@ type user struct {
 
 // New returns a hub and starts the goroutine of its timing wheel; Close stops it.
 func New(o Options) *Hub {
-	if o.QueueBytes == 0 {
-		o.QueueBytes = 256 << 10
-	}
-	if o.Ping == 0 {
-		o.Ping = 25 * time.Second
-	}
-	if o.MaxPerUser == 0 {
-		o.MaxPerUser = 20
-	}
-	if o.CloseWithin == 0 {
-		o.CloseWithin = 2 * time.Second
-	}
+	o.QueueBytes = cmp.Or(o.QueueBytes, 256<<10)
+	o.Ping = cmp.Or(o.Ping, 25*time.Second)
+	o.MaxPerUser = cmp.Or(o.MaxPerUser, 20)
+	o.CloseWithin = cmp.Or(o.CloseWithin, 2*time.Second)
 	if o.OnChange == nil {
 		o.OnChange = func(string) {}
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Burst == nil {
 		o.Burst = func() Burst { return single{} }
 	}

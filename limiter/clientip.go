@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -80,12 +81,7 @@ func (p Proxies) Contains(a netip.Addr) bool {
 	if !a.IsValid() {
 		return p.Unix
 	}
-	for _, network := range p.Networks {
-		if network.Contains(a) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.Networks, func(network netip.Prefix) bool { return network.Contains(a) })
 }
 
 // ParseProxies reads a comma-separated list of CIDR prefixes, single addresses and the word

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Revoke deletes a session and then publishes that on RevokedChannel. It returns
@@ -61,9 +62,7 @@ func (s *Store) revokeAll(ctx context.Context, userID string) (revoked int, _ er
 		return 0, err
 	}
 	var failed error
-	for len(handles) > 0 {
-		chunk := handles[:min(revokedChunk, len(handles))]
-		handles = handles[len(chunk):]
+	for chunk := range slices.Chunk(handles, revokedChunk) {
 		answers := s.runEach(ctx, revokeScript, chunk, s.revokeArgs)
 		var gone []string
 		for i, answer := range answers {

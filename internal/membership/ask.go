@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,12 +177,7 @@ func collect(ctx context.Context, answers <-chan answer, others map[string]Answe
 }
 
 func sorted(all map[string]Answer) []Answer {
-	list := make([]Answer, 0, len(all))
-	for _, a := range all {
-		list = append(list, a)
-	}
-	slices.SortFunc(list, func(a, b Answer) int { return strings.Compare(a.Node, b.Node) })
-	return list
+	return slices.SortedFunc(maps.Values(all), func(a, b Answer) int { return strings.Compare(a.Node, b.Node) })
 }
 
 func (a answer) read() ([]byte, error) {

@@ -220,8 +220,7 @@ func (p *Publisher) publishScheduled(ctx context.Context, r *Request) (body []by
 		}
 		return body, err
 	})
-	var some *incomplete
-	if errors.As(err, &some) {
+	if some, ok := errors.AsType[*incomplete](err); ok {
 		body, err = some.body, nil
 	}
 	return body, replayed, err

@@ -148,8 +148,7 @@ func sendWithWarning(c *fiber.Ctx, object []byte, warning string) error {
 // published sets the headers of the answer to a publish. It returns the error to answer with.
 func (s *Server) published(c *fiber.Ctx, out publishing.Outcome, err error) error {
 	if errors.Is(err, publishing.ErrDenied) {
-		var over *publishing.WorkspaceError
-		if errors.As(err, &over) {
+		if over, ok := errors.AsType[*publishing.WorkspaceError](err); ok {
 			return workspaceLimited(c, out.Decision, over)
 		}
 	}

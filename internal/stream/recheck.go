@@ -178,9 +178,8 @@ func (s *Streams) checkSessions(ctx context.Context, batch []*hub.Socket) bool {
 		refs[i] = sessions.Ref{Handle: sock.Session, UserID: sock.UserID}
 	}
 	expiries, err := s.Sessions.Expiries(ctx, refs)
-	var partial *sessions.PartialError
 	var again []*hub.Socket
-	if errors.As(err, &partial) {
+	if partial, ok := errors.AsType[*sessions.PartialError](err); ok {
 		for _, i := range partial.Unknown {
 			again = append(again, batch[i])
 		}

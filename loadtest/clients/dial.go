@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -38,12 +39,8 @@ func (c *Set) Connect(ctx context.Context, a ConnectPlan) ConnectResult {
 	if a.Since == nil {
 		a.Since = func(int) int64 { return -1 }
 	}
-	if a.Concurrency == 0 {
-		a.Concurrency = 32
-	}
-	if a.Timeout == 0 {
-		a.Timeout = time.Minute
-	}
+	a.Concurrency = cmp.Or(a.Concurrency, 32)
+	a.Timeout = cmp.Or(a.Timeout, time.Minute)
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	began := loop.Now()

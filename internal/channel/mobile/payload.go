@@ -1,6 +1,7 @@
 package mobile
 
 import (
+	"maps"
 	"strconv"
 	"time"
 
@@ -46,11 +47,7 @@ type object map[string]any
 
 // compact removes the empty strings.
 func (o object) compact() object {
-	for name, value := range o {
-		if value == "" {
-			delete(o, name)
-		}
-	}
+	maps.DeleteFunc(o, func(_ string, value any) bool { return value == "" })
 	return o
 }
 

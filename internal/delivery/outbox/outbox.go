@@ -193,15 +193,15 @@ const DefaultMaxAge = 24 * time.Hour
 // New returns an outbox. Its name is part of the keys, and the same on all nodes. Call Run to
 // send. rdb must not retry.
 func New(rdb redisx.Commands, name string, send Send, o Options) *Outbox {
-	setDefault(&o.MaxPerUser, defaultMaxPerUser)
-	setDefault(&o.MaxItems, 100_000)
-	setDefault(&o.MaxAge, DefaultMaxAge)
-	setDefault(&o.Backoff, time.Second)
-	setDefault(&o.MaxBackoff, 15*time.Minute)
-	setDefault(&o.Timeout, 15*time.Second)
-	setDefault(&o.Concurrent, 128)
-	setDefault(&o.Budget, 400*time.Millisecond)
-	setDefault(&o.Lease, max(2*time.Second, 5*o.Budget))
+	o.MaxPerUser = cmp.Or(o.MaxPerUser, defaultMaxPerUser)
+	o.MaxItems = cmp.Or(o.MaxItems, 100_000)
+	o.MaxAge = cmp.Or(o.MaxAge, DefaultMaxAge)
+	o.Backoff = cmp.Or(o.Backoff, time.Second)
+	o.MaxBackoff = cmp.Or(o.MaxBackoff, 15*time.Minute)
+	o.Timeout = cmp.Or(o.Timeout, 15*time.Second)
+	o.Concurrent = cmp.Or(o.Concurrent, 128)
+	o.Budget = cmp.Or(o.Budget, 400*time.Millisecond)
+	o.Lease = cmp.Or(o.Lease, max(2*time.Second, 5*o.Budget))
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.OnGiveUp == nil {
 		o.OnGiveUp = func(Item, error) {}
@@ -221,12 +221,6 @@ func New(rdb redisx.Commands, name string, send Send, o Options) *Outbox {
 		Share: max(o.Concurrent/due.Shards, 1), Paused: o.Paused, Held: o.Held, WhilePaused: b.expire, OutagePause: outagePause,
 	})
 	return b
-}
-
-func setDefault[T int | time.Duration](v *T, value T) {
-	if *v == 0 {
-		*v = value
-	}
 }
 
 // Run sends items until ctx ends. Attempts that run then have another second, or the rest of a

@@ -151,8 +151,7 @@ func (c *Client) Request(ctx context.Context, address string, header http.Header
 
 // WithoutAddress keeps a possibly secret address out of logs.
 func WithoutAddress(err error) error {
-	var u *url.Error
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
 	}
 	return err

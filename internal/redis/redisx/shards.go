@@ -2,6 +2,7 @@ package redisx
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -139,11 +140,7 @@ func (s *Shards[T]) All(ctx context.Context) []*T {
 	if len(all) > 0 {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		for addr := range s.byAddr {
-			if !addrs[addr] {
-				delete(s.byAddr, addr)
-			}
-		}
+		maps.DeleteFunc(s.byAddr, func(addr string, _ shard[T]) bool { return !addrs[addr] })
 	}
 	return all
 }

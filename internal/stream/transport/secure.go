@@ -52,8 +52,7 @@ type secured struct {
 // Handshake is tls.Conn's. It answers a client that speaks HTTP without TLS.
 func (s *secured) Handshake() error {
 	err := s.Conn.Handshake()
-	var header tls.RecordHeaderError
-	if errors.As(err, &header) {
+	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		switch string(header.RecordHeader[:]) {
 		case "GET /", "HEAD ", "POST ":
 			_, _ = io.WriteString(s.raw, "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\nThis port speaks HTTPS.\n")
