@@ -172,7 +172,7 @@ var loads = []load{
 	{"page", "a page load: connect, and fetch the newest 20", specs["page"]},
 	{"inbox", "fetch the newest 20, without a connect", spec{run: scenario.Inbox, setup: target.Setup{Flags: []string{anyRequests}}}},
 	{"bystander", "how long a plain publish waits beside 16 requests for 1,000 users each", spec{run: scenario.Bystander, defaults: scenario.Options{Users: 1000, Publishers: 16}}},
-	{"topic", "one publish to 100,000 --members beside a bystander; by userIds if there are no topics", spec{run: scenario.Topic, setup: patient, defaults: offline}},
+	{"topic", "one publish to 100,000 --members beside a bystander", spec{run: scenario.Topic, setup: patient, defaults: offline}},
 	{"topic-inboxes", "the same when each member has an inbox already", spec{run: scenario.TopicWithInboxes, setup: patient, defaults: offline}},
 	{"everyone", "an announcement to 1,000,000 --members, of whom 10,000 --users are online", spec{run: scenario.Everyone, setup: memoryOn(target.Setup{}).setup, defaults: scenario.Options{Members: 1_000_000, Users: 10_000}}},
 	{"ephemeral", "ephemeral broadcasts to 10,000 online --users; more --members are offline", spec{run: scenario.Traffic{}.Ephemeral, setup: patient, defaults: online}},

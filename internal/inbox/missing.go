@@ -35,7 +35,6 @@ type Absence struct {
 	At     time.Time // of Expired, Recalled and Replaced
 	By     notify.ID // of Replaced: the newer one
 	Frame  string    // of Expired
-	Newest notify.ID // the user's newest id
 	Oldest notify.ID // the oldest id that the log has; 0: none
 	Pruned bool      // the log has lost later ones, so its receipt may be gone
 }
@@ -49,7 +48,7 @@ func (b *Boxes) Absence(ctx context.Context, userID string, id notify.ID) (Absen
 	if err := r.read(ctx); err != nil {
 		return Absence{}, redisx.Unavailable("look for a notification", err)
 	}
-	a := Absence{Newest: r.last}
+	var a Absence
 	if len(r.first) > 0 {
 		a.Oldest = idOf(r.first[0])
 	}

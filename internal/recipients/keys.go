@@ -15,9 +15,6 @@ const noWorkspaces = "nw"
 // Record is a string; a user's preferences (record.go). It never expires, and exists only while there are any.
 func (k Keys) Record(userID string) string { return PreferencesFamily.Of(k.Keyspace, userID) }
 
-// Pattern matches the records of all users (SCAN MATCH). CutUserKey returns the user id in one.
-func (k Keys) Pattern() string { return PreferencesFamily.Key(k.Keyspace, "*") }
-
 // QuietChanges is a channel; the id of a user whose quiet hours may end at another time (Store.OnQuietChange).
 func (k Keys) QuietChanges() string { return k.Channel("herald:quiet") }
 

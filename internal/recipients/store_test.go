@@ -39,7 +39,7 @@ func TestRecordsAreWrittenFoundRenewedAndErased(t *testing.T) {
 		if err := errors.Join(s.PutEach(ctx, []string{"a|b", "empty"}, []Document{d, {}})...); err != nil {
 			t.Fatal(err)
 		}
-		if keys := rdb.Keys(ctx, s.Keys.Pattern()).Val(); len(keys) != 1 || keys[0] != key || rdb.TTL(ctx, key).Val() != -1 {
+		if keys := rdb.Keys(ctx, PreferencesFamily.Key(s.Keys.Keyspace, "*")).Val(); len(keys) != 1 || keys[0] != key || rdb.TTL(ctx, key).Val() != -1 {
 			t.Errorf("keys %q", keys)
 		}
 		old := d.record(time.Now().AddDate(-3, 0, 0))

@@ -7,9 +7,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -72,12 +70,7 @@ func (st *Env) join(ctx context.Context, n int) error {
 	for some := range slices.Chunk(users(n), 10_000) {
 		requests = append(requests, st.Server.AddMembers(topic, some))
 	}
-	unknown := false
-	err := st.send(ctx, 1, requests, func(r wire.Response) { unknown = r.Status == http.StatusNotFound })
-	if unknown {
-		return errNoTopics
-	}
-	return err
+	return st.sendEach(ctx, requests...)
 }
 
 // broadcast publishes a message with a stamp's number to an audience, and returns the broadcast's id.
@@ -101,14 +94,10 @@ func TopicWithInboxes(ctx context.Context, st *Env, o Options) (*measure.Run, er
 }
 
 // Topic publishes once to a topic of Options.Members offline users, and measures how long one other
-// publisher waits meanwhile. A gateway without topics gets the same users by userIds instead, in
-// Options.Publishers requests at a time.
+// publisher waits meanwhile.
 func Topic(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
-	run, reach := &measure.Run{}, st.byTopic
-	if err := st.join(ctx, o.Members); errors.Is(err, errNoTopics) && st.Server.IsGateway() {
-		reach = st.byUserIDs
-		run.Note("This gateway has no topics, so it got userIds: 1,000 per request, %d requests at a time.", o.Publishers)
-	} else if err != nil {
+	run := &measure.Run{}
+	if err := st.join(ctx, o.Members); err != nil {
 		return nil, err
 	}
 	bystander, err := st.caller(32) // so that a stall delays many requests, as it would in real traffic
@@ -132,7 +121,7 @@ func Topic(ctx context.Context, st *Env, o Options) (*measure.Run, error) {
 	work.Count, work.Schedule = 0, measure.Schedule{PerSecond: cmp.Or(o.Rate, 200)}
 	running.Go(func() { small = bystander.Do(meanwhile, work) })
 	began := time.Now()
-	copies, err := reach(ctx, o)
+	copies, err := st.byTopic(ctx, o)
 	took := time.Since(began).Seconds()
 	stop()
 	running.Wait()

@@ -61,12 +61,6 @@ func (b *Builder) Close() {
 	}
 }
 
-// StartGateway starts a Redis and a gateway; flags are added to the gateway's, and
-// override them.
-func StartGateway(ctx context.Context, b *Builder, flags ...string) (*Server, error) {
-	return Setup{Flags: flags}.Start(ctx, b)
-}
-
 // AddNode starts a second gateway on the same Redis for the sockets; the first one
 // keeps publishing.
 func (s *Server) AddNode(ctx context.Context, b *Builder, flags ...string) (err error) {

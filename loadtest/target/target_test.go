@@ -171,7 +171,7 @@ func TestMissingProgramsAreReported(t *testing.T) {
 	b := &Builder{}
 	b.Use(filepath.Join(t.TempDir(), "no-gateway"))
 	if _, err := exec.LookPath("redis-server"); err == nil {
-		if s, err := StartGateway(t.Context(), b); err == nil {
+		if s, err := (Setup{}).Start(t.Context(), b); err == nil {
 			s.Close()
 			t.Error("a gateway without a program starts")
 		}
