@@ -121,6 +121,7 @@ type Gateway struct {
 	latency       *admin.Latency
 	presence      *presence.Tracker
 	live          *live.Store
+	livePublic    live.Public // HERALD_LIVE_PUBLIC, and the demo's resource if there is a demo
 	watches       *watch.Dispatcher
 	directory     *recipients.Directory // nil without HERALD_RECIPIENTS_URL
 	sessions      sessionStore

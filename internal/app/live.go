@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"herald/internal/app/config"
@@ -26,20 +27,23 @@ func (s *liveSettings) Checks(*Config) []config.Check {
 	})}
 }
 
+// demoPrice is the public resource that web/demo/price.js watches.
+const demoPrice = "herald-demo:price"
+
 // Module stores live updates and grants, and sends the updates to the pages that watch them.
 func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
 	if len(s.livePublic) > 0 {
 		g.log.Info("anybody may watch these live resources; a * covers every name that begins that way", "public", strings.Join(s.livePublic, ","))
 	}
 
-	public := s.livePublic
+	g.livePublic = s.livePublic
 	if g.cfg.demo {
-		public = public.WithDemo()
+		g.livePublic = slices.Concat(s.livePublic, live.Public{demoPrice})
 	}
 
 	g.live = live.New(g.shared, live.Options{
 		Keys: g.keys, Timeout: g.budget, Bus: g.broker.Bus(), Replicas: g.broker.Replicas(), Limiter: g.limits.live,
-		Public:         public,
+		Public:         g.livePublic,
 		MemoryLimit:    func(ctx context.Context) int64 { return g.bodies.FileLimit(ctx) }, // a tenth, as for attachments
 		AllHaveAbility: func(ctx context.Context) bool { return g.members.AllHave(ctx, live.Ability) },
 	})
@@ -48,7 +52,7 @@ func (s *liveSettings) Module(g *Gateway) (module.Module, error) {
 		Admit:  func(userID string) bool { return g.server.AllowRequest(userID) },
 		Charge: func(userID string, n int) { g.server.ChargeRequests(userID, n) },
 		Lossy:  redisx.Clustered(g.shared),
-		Public: public,
+		Public: g.livePublic,
 	})
 	g.add(module.Module{Run: g.watches.Run, DataLost: func() {
 		g.watches.Missed(nil)

@@ -80,7 +80,7 @@ func (s *serverSettings) Module(g *Gateway) (m module.Module, err error) {
 		Refused: g.limits.refused, Connects: g.limits.connects, Rate: g.limits.rate,
 		Schedule: g.schedule, Publisher: g.publisher, Push: g.push, History: g.history, Written: g.explainer.Written,
 		Modules: g.modules, Logins: g.logins, StepOutcomes: g.stepOutcomes, Logouts: g.logouts, LogOutErased: g.logOutErased,
-		Live: g.live, Watches: g.watches, Public: cfg.livePublic, VisitorRate: limiter.NewRate(cfg.connectRate),
+		Live: g.live, Watches: g.watches, Public: cfg.livePublic, DemoPublic: g.livePublic, VisitorRate: limiter.NewRate(cfg.connectRate),
 	}, server.Options{
 		Cookie: cfg.sessions.cookie, SessionCheck: cfg.sessions.check, Origins: s.origins, TrustedProxies: s.proxies,
 		ProxyProtocol: s.ProxyProtocol, TLS: g.certificate.config(), LogRequests: s.LogRequests, Ping: cfg.Ping,

@@ -41,9 +41,6 @@ func ParsePublic(list string) (p Public, _ error) {
 	return p, nil
 }
 
-// WithDemo returns a copy of the list that also has the resource of web/demo/price.js.
-func (p Public) WithDemo() Public { return slices.Concat(p, Public{"herald-demo:price"}) }
-
 // Has reports whether a resource is public. One with a workspace never is.
 func (p Public) Has(t notify.Thing) bool {
 	return t.Workspace == "" && slices.ContainsFunc(p, func(entry string) bool {

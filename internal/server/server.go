@@ -52,6 +52,7 @@ type Deps struct {
 	Rate        *limiter.Rate     // of connects on this node
 	VisitorRate *limiter.Rate     // the same for visitors
 	Public      live.Public       // what visitors may watch; without it there are none
+	DemoPublic  live.Public       // what visitors may watch on the demo's routes
 	Schedule    *schedule.Scheduler
 	Publisher   *publishing.Publisher
 	Push        *push.Sender

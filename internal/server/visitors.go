@@ -54,7 +54,7 @@ func (s *Server) rateFor(c *fiber.Ctx) *limiter.Rate {
 func (s *Server) admitVisitor(c *fiber.Ctx, over transportKind) (a stream.Admission, err error) {
 	public := s.Public
 	if strings.HasPrefix(c.Route().Path, demoPrefix) { // the demo alone does not open the ordinary routes to visitors
-		public = public.WithDemo()
+		public = s.DemoPublic
 	}
 	if len(public) == 0 {
 		return a, errNoVisitors
