@@ -177,7 +177,7 @@ func (l otherLanguage) project(t *testing.T, address string) *project {
 
 	reader := strings.NewReplacer(
 		"http://127.0.0.1:3000", address, "0123456789abcdef", gatewaytest.Key,
-		"order-17-shipped", "josé-17", "Order 17 has shipped", russianTitle)
+		"order-17-shipped", "josé 17", "Order 17 has shipped", russianTitle)
 
 	p := newProject(t)
 	p.copy("../../examples/backend/"+l.fence, ".")
@@ -359,7 +359,7 @@ func (p *unreliableProxy) checkAttempts(t *testing.T) {
 	}
 
 	for _, a := range attempts[:len(attempts)-1] {
-		if a.key != "jos%C3%A9-17" || a.body != attempts[0].body || !strings.Contains(a.body, russianTitle) {
+		if a.key != "jos%C3%A9%2017" || a.body != attempts[0].body || !strings.Contains(a.body, russianTitle) {
 			t.Errorf("an attempt has the key %q and the body %s", a.key, a.body)
 		}
 	}

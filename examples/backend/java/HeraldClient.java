@@ -19,7 +19,8 @@ public record HeraldClient(String url, String apiKey) {
     var request = HttpRequest.newBuilder(URI.create(url + "/notify"))
         .header("Authorization", "Bearer " + apiKey)
         .header("Content-Type", "application/json")
-        .header("Idempotency-Key", URLEncoder.encode(idempotencyKey, UTF_8))
+        .header("Idempotency-Key",
+            URLEncoder.encode(idempotencyKey, UTF_8).replace("+", "%20"))
         .timeout(Duration.ofSeconds(10))
         .POST(BodyPublishers.ofString(json))
         .build();

@@ -10,10 +10,11 @@ NETWORK_ERRORS = [
 def herald_notify(url, api_key, idempotency_key, notification)
   uri = URI("#{url}/notify")
   body = JSON.generate(notification)
+  key = URI.encode_www_form_component(idempotency_key).gsub('+', '%20')
   headers = {
     'Authorization' => "Bearer #{api_key}",
     'Content-Type' => 'application/json',
-    'Idempotency-Key' => URI.encode_www_form_component(idempotency_key)
+    'Idempotency-Key' => key
   }
 
   http = Net::HTTP.new(uri.hostname, uri.port)
