@@ -14,11 +14,11 @@ import (
 // forecast applies them in memory. Next remembers nothing, so a node that takes over after a crash continues with the
 // move that was due.
 //
-// The input is a verdict for each notification that is not skipped. Verdicts are made anew each time a window closes,
-// so a notification meets each of these holds in turn:
+// The input is a verdict for each notification that is not skipped. The caller records the skipped ones itself.
+// Verdicts are made anew each time a window closes, so a notification meets each of these holds in turn:
 //
 //   - The user's pause holds email, even in quiet hours. The verdict has HeldByPause, and the lane of a window that
-//     closes when the pause ends.
+//     closes when the pause ends. That window closes sooner if the user resumes, or for a summary (see pause.go).
 //   - Quiet hours hold email outside a pause, and push notifications and texts even during one. Those two are skipped
 //     if the user is still paused when the quiet hours end. An app that does not return the user's preferences holds
 //     a message in the same way. The verdict's action is Wait.
@@ -48,7 +48,9 @@ const (
 	Finish                                 // nothing is left to send
 )
 
-// Window has the facts about a closing window that its verdicts lack.
+// Window has the facts about a closing window that its verdicts lack. Of its State, Open means that it has not been
+// sealed, and Waiting is set only after a failed attempt. A sequence sends one message each time that it closes: it is
+// either the user's window for ordered messages (InOrder), or has been made by Carry (Continued).
 type Window struct {
 	digests.State
 	TooLate  bool // its message has waited or failed for too long
