@@ -129,7 +129,7 @@ func (s *summary) apply(ctx context.Context, move sendpolicy.Move) (done bool, e
 	return true, s.settle(ctx, nil, move.Advances)
 }
 
-// seal fixes the window's members, and judges those that have joined since they were read.
+// seal fixes the window's members, and judges the members that have joined since they were read.
 func (s *summary) seal(ctx context.Context, isSummary bool) error {
 	if isSummary {
 		if err := s.releaseOtherWorkspaces(ctx); err != nil {

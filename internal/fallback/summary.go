@@ -110,8 +110,8 @@ func (s *summary) add(ctx context.Context, cases []*sendpolicy.Candidate) error 
 	return cmp.Or(err, s.f.failOutlived(ctx, skipped, s.receivers, s.state))
 }
 
-// sendToEach makes an attempt for each receiver. It returns those that need another, and sets s.again to the longest
-// pause that one of them needs.
+// sendToEach makes an attempt for each receiver. It returns the receivers that need another attempt, and sets s.again
+// to the longest pause that one of them needs.
 func (s *summary) sendToEach(ctx context.Context) (waiting []string, _ error) {
 	if len(s.items) == 0 {
 		return nil, nil

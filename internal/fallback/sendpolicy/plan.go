@@ -68,7 +68,7 @@ type Move struct {
 
 	After    time.Duration
 	Summary  bool // with Seal: the window is a pause's summary, so the other workspaces' summaries are due too
-	Paused   bool // with Carry and Send: the user is paused, and that must not hold what is carried
+	Paused   bool // with Carry and Send: the user is paused, but the pause must not hold the carried notifications
 	Advances bool // with Send, GiveUp and Finish: the window is a sequence, and closes again for its other members
 }
 
