@@ -36,11 +36,20 @@ func SetClock(t testing.TB, g Backend, clock *redistest.Clock, ahead time.Durati
 func AwaitNotDue(t testing.TB, g Backend, n int) {
 	t.Helper()
 
-	await.True(t, fmt.Sprint("notDue to be ", n), func() bool {
+	matches := func() bool {
 		var sending struct{ NotDue *int }
 		g.Backend("GET", "/sending", "").Decode(t, &sending)
 
 		return sending.NotDue != nil && *sending.NotDue == n
+	}
+
+	// A count misses a fallback that a node claims just then, so a second one must confirm it.
+	await.True(t, fmt.Sprint("notDue to be ", n), func() bool {
+		if !matches() {
+			return false
+		}
+
+		return matches()
 	})
 }
 
