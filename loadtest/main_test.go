@@ -309,16 +309,17 @@ func TestEndToEnd_Race(t *testing.T) {
 			}
 			dir := t.TempDir()
 			files := []string{"--json=" + filepath.Join(dir, "r.json"), "--html=" + filepath.Join(dir, "r.html")}
-			if code := run(slices.Concat(c.args, small, files)); code != c.code {
-				t.Errorf("exit code %d, want %d", code, c.code)
-			}
+			code := run(slices.Concat(c.args, small, files))
 			text, err := os.ReadFile(filepath.Join(dir, "r.json"))
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("exit code %d: %v", code, err)
 			}
 			var r report.Report
 			if err := json.Unmarshal(text, &r); err != nil {
 				t.Fatal(err)
+			}
+			if code != c.code {
+				t.Errorf("exit code %d, want %d: %+v", code, c.code, r.Verdicts)
 			}
 			for _, name := range c.must {
 				if v, ok := r.Results[0].Median(name); !ok || v < 0 {
