@@ -157,8 +157,14 @@ func TestEveryQuotedEventCanBeChanged(t *testing.T) {
 
 			var path string
 			for ref := 1; ref <= count; ref++ {
+				// With a fallback, the group would keep this event too if the next one came a second later.
+				fallback := byEmail
+				if ref > 1 && ref < oldest {
+					fallback = ""
+				}
+
 				var receipt gatewaytest.Receipt
-				response := s.comment(userID, ref, fmt.Sprintf(`,"group":{"key":"comments","actor":{"id":"u%d"}}%s`, ref, byEmail))
+				response := s.comment(userID, ref, fmt.Sprintf(`,"group":{"key":"comments","actor":{"id":"u%d"}}%s`, ref, fallback))
 				gatewaytest.Answer{Body: response}.Decode(t, &receipt)
 
 				if ref == oldest {
