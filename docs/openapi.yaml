@@ -2600,6 +2600,9 @@ paths:
         `webhook-id`. It follows the user's preferences and quiet hours, and Herald skips it if the
         notification is read. The channel's rate limit, retries and pauses apply as usual.
 
+        If the notification was in a digest that has failed, Herald sends that digest again, as one
+        message. It leaves out what has been read, resent or discarded since.
+
         The user's timeline shows the resend as pending, and then shows its result, together with
         the time of your request and the earlier outcome. The receipt keeps the earlier outcome
         until the first new attempt.
@@ -3022,8 +3025,8 @@ paths:
         nodes, newest first. Herald keeps the last 1,000 failures of each channel, for up to the
         retention period.
 
-        - Each browser or mobile device has its own entry, and so does each notification in a
-          digest.
+        - Each browser or mobile device has its own entry. A digest or a group is one message, and
+          has one entry.
         - A message that has failed more than once is listed once, with its last failure.
         - Messages that were skipped, or that Herald is still retrying, aren't listed.
         - An entry stays in the list after a successful resend.
@@ -3067,7 +3070,15 @@ paths:
                         notification:
                           type: integer
                           format: int64
-                          description: The notification's ID.
+                          description: |
+                            The notification's ID. For a digest, it is one of `notifications`, and
+                            resending it resends the digest.
+                        notifications:
+                          type: array
+                          items: { type: integer, format: int64 }
+                          description: |
+                            The IDs of a digest's notifications, newest first. Other messages lack
+                            this field.
                         channel:
                           type: string
                           description: The channel on which the message failed.

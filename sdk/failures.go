@@ -24,6 +24,10 @@ type Failure struct {
 	// The notification's ID.
 	Notification int64 `json:"notification"`
 
+	// The IDs of a digest's notifications, newest first. Resending Notification resends them all. It
+	// is nil for any other message.
+	Notifications []int64 `json:"notifications,omitempty"`
+
 	// One of "email", "webpush", "mobile" and "webhook", or a custom channel's name.
 	Channel string `json:"channel"`
 

@@ -208,7 +208,7 @@ func (f *Fallback) stop(ctx context.Context, it *sendpolicy.Item) error {
 	err := f.d.WriteThrough(ctx, it.UserID, func() {
 		for _, receiver := range waitingReceivers(it) {
 			d := inbox.Delivery{Subscription: receiver.Subscription, Host: receiver.Host, Outcome: inbox.DeliveryGivenUp, Detail: delivery.StoppedByRepair}
-			f.report(ctx, it.Channel.Name, it.UserID, it.ID, it.Resend, inbox.Record{Delivery: d})
+			f.report(ctx, it.Channel.Name, it.UserID, it.ID, it.Resend, inbox.Record{Delivery: d}, nil)
 		}
 	})
 	if err != nil {

@@ -29,6 +29,30 @@ type outcome struct {
 	failing  time.Duration // with attempts: see channel.failingTime
 	began    time.Time     // with attempts
 	report   *inbox.Record // what a channel has learned after its Send had returned
+
+	message *history.Message // default: that of the recorded verdicts
+}
+
+// messageOf returns the message of some notifications, which is a digest if they are several. It sorts ids, newest first.
+func messageOf(ids ...notify.ID) *history.Message {
+	slices.Sort(ids)
+	slices.Reverse(ids)
+	ids = slices.Compact(ids)
+
+	if len(ids) < 2 {
+		return &history.Message{}
+	}
+
+	return &history.Message{Digest: ids}
+}
+
+// messageFor returns the message that has an item.
+func (o outcome) messageFor(it *sendpolicy.Item) *history.Message {
+	if it.Alone {
+		return nil
+	}
+
+	return o.message
 }
 
 // accepted reports whether a receiver has got the message.
@@ -55,6 +79,11 @@ func (f *Fallback) record(ctx context.Context, verdicts []*sendpolicy.Verdict, o
 	ended := f.advanceResend(ctx, first, o)
 	if ended {
 		defer f.removeResend(ctx, first)
+	}
+
+	if o.message == nil {
+		shared := slices.DeleteFunc(slices.Clone(verdicts), func(v *sendpolicy.Verdict) bool { return v.Alone })
+		o.message = messageOf(idsOf(shared)...)
 	}
 
 	var items []*sendpolicy.Item
@@ -112,6 +141,7 @@ func (f *Fallback) note(it *sendpolicy.Item, o outcome, channels []string) {
 
 	f.past.Add(history.Event{
 		At: recordTime(it), What: history.Channel, UserID: it.UserID, ID: it.ID, Ref: strings.Join(channels, "+"), Why: o.Reason, Detail: detail,
+		Message: o.messageFor(it),
 	})
 }
 
@@ -132,16 +162,14 @@ func (f *Fallback) noteAlsoShown(v *sendpolicy.Verdict, o outcome) {
 // recordSkipped records the reason of each of some verdicts.
 func (f *Fallback) recordSkipped(ctx context.Context, skipped []*sendpolicy.Verdict, receivers []string) {
 	for len(skipped) > 0 {
-		n := 1
-		for n < len(skipped) && skipped[n].Decision == skipped[0].Decision {
-			n++
-		}
+		decision := skipped[0].Decision
 
-		if skipped[0].Reason != delivery.Stopped { // the repair has recorded a failure
-			f.record(ctx, skipped[:n], outcome{Decision: skipped[0].Decision, receivers: receivers})
-		}
+		var same []*sendpolicy.Verdict
+		same, skipped = sendpolicy.Partition(skipped, func(v *sendpolicy.Verdict) bool { return v.Decision == decision })
 
-		skipped = skipped[n:]
+		if decision.Reason != delivery.Stopped { // the repair has recorded a failure
+			f.record(ctx, same, outcome{Decision: decision, receivers: receivers})
+		}
 	}
 }
 
@@ -343,6 +371,7 @@ func (f *Fallback) journal(it *sendpolicy.Item, o outcome, list []inbox.Delivery
 
 		f.past.Add(history.Event{
 			At: time.UnixMilli(d.At), What: history.Outcome, UserID: it.UserID, ID: it.ID, Ref: it.Channel.Name, Why: string(d.Outcome), Detail: string(text),
+			Message: o.messageFor(it),
 			Resent:  it.Resend != 0,
 			NoHurry: d.Outcome == inbox.DeliverySent && !it.Replaced() && f.channelOf(it).queue.HasBacklog(), // the receipt has it, and more will follow
 		})

@@ -59,8 +59,8 @@ var (
 	resendScript = lua.Script("delayed", "resend.lua")
 )
 
-// Resend sends a stored notification on the given channels, whether or not it had a fallback. It skips a channel on
-// which a resend of the notification is already pending. found is false if the notification is gone. Resend fails with
+// Resend sends a stored notification on the given channels, whether or not it had a fallback. If it was in a digest that
+// has failed, it sends that digest. It skips a channel on which a resend of the notification is already pending. found is false if the notification is gone. Resend fails with
 // a *notify.FieldError if one of the channels is not configured on any node. It can also fail with redisx.ErrUnavailable,
 // after which the call should be repeated.
 func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, channels []string) (found bool, _ error) {
@@ -104,6 +104,12 @@ func (f *Fallback) resendItems(ctx context.Context, userID string, id notify.ID,
 		it := knownItem(ch, userID, id, number)
 		it.Urgency = notify.UrgencyOf(n.JSON)
 		it.Labels = notify.LabelsOf(n.JSON)
+
+		it.Discarded, err = f.sources.Discards(ctx, n.JSON, ch.Spec)
+		if err != nil {
+			return nil, err
+		}
+
 		items = append(items, it)
 	}
 
@@ -119,7 +125,17 @@ func (f *Fallback) queueResends(ctx context.Context, items ...*sendpolicy.Item) 
 	}
 
 	for _, it := range items {
-		if err := f.queueResend(ctx, it); err != nil {
+		digest, lane, err := f.failedDigest(ctx, it)
+
+		switch {
+		case err != nil:
+		case len(digest) > 1:
+			err = f.regather(ctx, digest, lane)
+		default:
+			err = f.queueResend(ctx, it)
+		}
+
+		if err != nil {
 			return err
 		}
 	}
@@ -197,10 +213,9 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 	it.Resend = marker[0]
 
 	entry := delayed.Entry{UserID: userID, Added: marker[1]}
-	entry.Text = sendpolicy.QueueEntry{
-		Unless: notify.FallbackRead, Via: []string{it.Channel.Name},
-		Urgency: it.Urgency, Resend: it.Resend, Reference: broker.KnownReference(entry, it.ID),
-	}.Text()
+	parts := resendEntry(it)
+	parts.Reference = broker.KnownReference(entry, it.ID)
+	entry.Text = parts.Text()
 
 	source := delivery.SourceOf(it.Labels)
 	err = f.channelOf(it).queue.Add(ctx, delivery.Item{Entry: entry, Rank: delivery.RankOf(it.Urgency, false), Lane: delivery.ResendPartition, Flow: &source})
@@ -208,17 +223,26 @@ func (f *Fallback) queueResend(ctx context.Context, it *sendpolicy.Item) error {
 		return err
 	}
 
-	// Written any earlier, these would show a resend that could not be queued as pending, and nobody would repeat it.
-	f.past.Add(history.Event{
-		At: time.UnixMilli(it.Resend), What: history.Channel, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
-	})
-	f.past.Add(history.Event{
-		At: time.UnixMilli(it.Resend), What: history.Repaired, UserID: userID, ID: it.ID, Ref: it.Channel.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
-	})
+	f.noteResend(ctx, it)
 
 	_, err = f.markResend(ctx, "confirm", it)
 	f.warnUnrecorded(err) // the resend is sent even if its marker stays unconfirmed
 	return nil
+}
+
+func resendEntry(it *sendpolicy.Item) sendpolicy.QueueEntry {
+	return sendpolicy.QueueEntry{Unless: notify.FallbackRead, Via: []string{it.Channel.Name}, Urgency: it.Urgency, Resend: it.Resend}
+}
+
+// noteResend writes the request to the journal. The resend must have been queued first. Otherwise one that could not be
+// queued would show as pending, and nobody would repeat it.
+func (f *Fallback) noteResend(ctx context.Context, it *sendpolicy.Item) {
+	f.past.Add(history.Event{
+		At: time.UnixMilli(it.Resend), What: history.Channel, UserID: it.UserID, ID: it.ID, Ref: it.Channel.Name, Why: delivery.Queued, Detail: delivery.ResendRequested,
+	})
+	f.past.Add(history.Event{
+		At: time.UnixMilli(it.Resend), What: history.Repaired, UserID: it.UserID, ID: it.ID, Ref: it.Channel.Name, Why: history.Resent, Kind: delivery.RequesterOf(ctx).Name,
+	})
 }
 
 // handleResend handles an item of delivery.ResendPartition. It drops the item if its marker is gone, and otherwise

@@ -14,6 +14,7 @@ import (
 	"herald/internal/delivery/followup"
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
+	"herald/internal/inbox/history"
 	"herald/internal/notify"
 	"herald/internal/notify/via"
 )
@@ -61,9 +62,14 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 	}
 
 	if id, ok := delivery.ParseEventID(a.ID); ok {
-		f.report(ctx, channel, a.UserID, id, delivery.ResendOf(a.ID), d)
+		f.report(ctx, channel, a.UserID, id, delivery.ResendOf(a.ID), d, nil)
 	} else if id, ok := delivery.ParseDigestID(a.ID); ok {
-		for member, n := range f.membersOf(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d, inbox.DeliveryWaiting) {
+		members := f.membersOf(ctx, digests.Window{UserID: a.UserID, Channel: channel, ID: id}, d, inbox.DeliveryWaiting)
+		ids := slices.Collect(maps.Keys(members))
+		message := messageOf(ids...)
+
+		for _, member := range ids {
+			n := members[member]
 			own := d
 			if a.Sent && n.isItem && a.Listed != "" && !slices.Contains(strings.Fields(a.Listed), fmt.Sprint(int64(member))) { // a replaced one is listed under another id
 				own.Detail = delivery.OnlyCounted
@@ -72,7 +78,7 @@ func (f *Fallback) Tried(ctx context.Context, channel string, a Attempt) {
 				own.Detail = sendpolicy.ForEarlierEvents
 			}
 
-			f.report(ctx, channel, a.UserID, member, 0, own)
+			f.report(ctx, channel, a.UserID, member, n.resend, own, message)
 		}
 	}
 }
@@ -104,13 +110,23 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 		return err
 	}))
 
-	f.report(ctx, channel, userID, id, 0, d)
+	ids := append([]notify.ID{id}, f.sentWith(ctx, w, id, sent, d)...)
+	message := messageOf(slices.Clone(ids)...)
+
+	for _, member := range ids {
+		f.report(ctx, channel, userID, member, 0, d, message)
+	}
+}
+
+// sentWith returns the other notifications of the digest in which a notification was sent, if it was in one. sent is its
+// record of that.
+func (f *Fallback) sentWith(ctx context.Context, w digests.Window, id notify.ID, sent inbox.Delivery, d inbox.Record) []notify.ID {
 	if w.ID == 0 {
-		return
+		return nil
 	}
 
 	// All that an e-mail lists have the time of its attempt, so another time is that of a resend.
-	dated := via.Of(channel).StoredAddress && sent.Outcome == inbox.DeliverySent
+	dated := via.Of(w.Channel).StoredAddress && sent.Outcome == inbox.DeliverySent
 	members := f.membersOf(ctx, w, d, inbox.DeliverySent)
 	delete(members, id)
 
@@ -127,12 +143,10 @@ func (f *Fallback) Undelivered(ctx context.Context, channel, userID string, id n
 	}
 
 	if anyEarlier && !anySame { // what has failed is a resend that followed the digest
-		return
+		return nil
 	}
 
-	for member := range members {
-		f.report(ctx, channel, userID, member, 0, d)
-	}
+	return slices.Collect(maps.Keys(members))
 }
 
 // knownItem returns an item that has no facts, for a record or a marker.
@@ -140,7 +154,7 @@ func knownItem(ch *channel, userID string, id notify.ID, resend int64) *sendpoli
 	return &sendpolicy.Item{ID: id, Resend: resend, Facts: delivery.Facts{UserID: userID, Channel: ch.Spec}}
 }
 
-func (f *Fallback) report(ctx context.Context, channel, userID string, id notify.ID, resend int64, d inbox.Record) {
+func (f *Fallback) report(ctx context.Context, channel, userID string, id notify.ID, resend int64, d inbox.Record, message *history.Message) {
 	ch := named(f.channels, channel)
 	if ch == nil {
 		return
@@ -153,13 +167,14 @@ func (f *Fallback) report(ctx context.Context, channel, userID string, id notify
 		d.UnlessSeen = sendpolicy.StoredUnless(n, channel) == notify.FallbackSeen
 	}
 
-	f.record(ctx, []*sendpolicy.Verdict{{Item: it}}, outcome{report: &d})
+	f.record(ctx, []*sendpolicy.Verdict{{Item: it}}, outcome{report: &d, message: message})
 }
 
 // listed is a notification with which a digest was sent. It is zero for a group's replaced event.
 type listed struct {
 	isItem bool  // of the inbox, still
 	at     int64 // of its record
+	resend int64 // as in sendpolicy.Item
 }
 
 // membersOf returns what a digest has listed. before is the outcome that those have until d is recorded.
@@ -204,7 +219,7 @@ func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]listed, w di
 
 			r, recorded := recordOf(n, w.Channel, d.Subscription)
 			if !recorded || r.Outcome == before { // it has no record if an event replaced it while the digest was made
-				ids[head] = listed{head == g.ID, r.At}
+				ids[head] = listed{isItem: head == g.ID, at: r.At}
 			}
 		}
 
@@ -216,7 +231,7 @@ func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]listed, w di
 		case event.ReceiptID != g.ID:
 			ids[event.ReceiptID] = listed{}
 		case r.Outcome == before: // it is no member if it came while the window closed
-			ids[g.ID] = listed{true, r.At}
+			ids[g.ID] = listed{isItem: true, at: r.At}
 		}
 	}
 
@@ -224,8 +239,15 @@ func (f *Fallback) addListed(ctx context.Context, ids map[notify.ID]listed, w di
 	if err == nil && !found && d.Outcome != inbox.DeliveryGivenUp {
 		n, _, err = f.boxes.Remains(ctx, w.UserID, m.ID, time.Now())
 	}
-	if r, ok := recordOf(n, w.Channel, d.Subscription); ok && r.Outcome == before {
-		ids[m.ID] = listed{found, r.At}
+
+	entry, _ := sendpolicy.ParseEntry(m.Code)
+	r, ok := recordOf(n, w.Channel, d.Subscription)
+
+	// While a resend waits for its first attempt, the receipt still has the earlier outcome.
+	awaitsResend := before == inbox.DeliveryWaiting && r.At < entry.Resend && !n.Read
+
+	if ok && (r.Outcome == before || awaitsResend) {
+		ids[m.ID] = listed{isItem: found, at: r.At, resend: entry.Resend}
 	}
 
 	return err

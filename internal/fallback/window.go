@@ -79,17 +79,17 @@ func (f *Fallback) renewTimer(ctx context.Context, v *sendpolicy.Verdict, t dige
 // memberOf returns how the item of a verdict joins a window.
 func memberOf(v *sendpolicy.Verdict, item notify.ID) (digests.Member, digests.Group) {
 	var group digests.Group
-	if v.Group != nil {
+	if v.Group != nil && v.Resend == 0 {
 		content, _ := delivery.Message{Frame: v.Group.JSON}.Content() // without it the group is not followed
 		group = digests.Group{Key: content.CollapseKey, Origin: v.Group.Plans.Origin}
 	}
 
-	code := string(v.Plan.AppendCode(nil, v.Urgency))
+	entry := sendpolicy.QueueEntry{Fallback: v.Plan, Urgency: v.Urgency, Resend: v.Resend}
 	if v.Waiter != nil {
-		code += via.SeriesMark + v.Waiter.Series
+		entry.Series = v.Waiter.Series
 	}
 
-	return digests.Member{ID: item, Code: code}, group
+	return digests.Member{ID: item, Code: entry.Code()}, group
 }
 
 // noteFlooded lets the timeline say why a verdict's notification or events are in a window.

@@ -285,7 +285,7 @@ func TestIntegrationUserPageResendsADiscardedFloodOnlyOnRequest(t *testing.T) {
 	first, second := open(), open()
 
 	first.press("resend-missed")
-	first.awaitShown("plan", "This sends 1 unread notification")
+	first.awaitShown("plan", "This sends 1 email,")
 	first.await("no flood", `!document.getElementById("include-discarded").checked && !`+textOf("plan")+`.includes("Flood")`)
 	first.lookAtAdmin("discarded", "light", 1100)
 	first.press("proceed")
@@ -297,7 +297,7 @@ func TestIntegrationUserPageResendsADiscardedFloodOnlyOnRequest(t *testing.T) {
 		p.press("proceed")
 		p.await("the focus on the checkbox", confirmationIsOpen+` && document.activeElement.id === "include-discarded"`)
 		p.press("include-discarded")
-		p.awaitShown("plan", "This sends 20 unread notifications")
+		p.awaitShown("plan", "This sends 20 emails,")
 	}
 	confirmTogether(first, second)
 

@@ -4,7 +4,7 @@ import { labels, time } from './timeline.js';
 
 /**
  * @typedef {{userId: string, notification: number, channel: string, at: number, reason: string, detail: string,
- *   kind?: string, title?: string, state: string, stateAt: number, note?: string,
+ *   notifications?: number[], resendAs: number, events?: number, kind?: string, title?: string, state: string, stateAt: number, note?: string,
  *   workspace?: string, about?: string, ref?: string}} Failure
  */
 
@@ -13,6 +13,7 @@ const states = {
   failed: ['bad', 'not sent'],
   pending: ['wait', 'queued'],
   skipped: ['none', 'resend skipped'],
+  discarded: ['none', 'discarded'],
   sent: ['ok', 'sent since'],
   sent_elsewhere: ['ok', 'sent to another device'],
   read: ['ok', 'read in the inbox'],
@@ -38,7 +39,17 @@ export const isMissed = (f) => f.state === 'failed' || f.state === 'skipped';
 export const isSuppressed = (f) => f.reason === 'suppressed';
 
 /** @param {Failure} f */
-export const canResend = (f) => isMissed(f) || f.state === 'sent_elsewhere';
+export const canResend = (f) => isMissed(f) || f.state === 'sent_elsewhere' || f.state === 'discarded';
+
+/**
+ * resentByRow returns the failures that a row's button resends. Discarded ones count only if the row has nothing else.
+ * @param {Failure[]} repeats
+ */
+export function resentByRow(repeats) {
+  const resendable = repeats.filter(canResend);
+  const wanted = resendable.filter((f) => f.state !== 'discarded');
+  return wanted.length ? wanted : resendable;
+}
 
 /**
  * messages keeps one failure of those at a user's several devices.
@@ -50,12 +61,17 @@ export const messages = (failures) => group(failures, messageId).map(([f]) => f)
 const cell = (title, ...content) => element('td', { role: 'cell', data: { title } }, element('div', {}, ...content));
 
 /** @param {Failure} f */
-const timelineOf = (f) => `user?${new URLSearchParams({ user: f.userId, notification: String(f.notification) })}`;
+const timelineOf = (f) => `user?${new URLSearchParams({ user: f.userId, notification: String(f.resendAs) })}`;
 
 const newTab = { target: '_blank', rel: 'opener' }; // without an opener, the tab would not inherit the key
 
 /** @param {Failure} f */
-const nameOf = (f) => element('bdi', {}, f.title || `Notification ${f.notification}`);
+function nameOf(f) {
+  const title = element('bdi', {}, f.title || `Notification ${f.resendAs}`);
+  if (f.notifications) return element('span', {}, `Digest of ${f.notifications.length.toLocaleString()}, with `, title);
+
+  return f.events && f.events > 1 ? element('span', {}, title, ` (group of ${f.events.toLocaleString()})`) : title;
+}
 
 /** @param {Failure[]} repeats */
 function notifications(repeats) {
@@ -85,7 +101,7 @@ function badges(repeats) {
 export function row(repeats, resend) {
   const [f] = repeats;
   const action = element('td', { role: 'cell' });
-  const n = messages(repeats.filter(canResend)).length;
+  const n = messages(resentByRow(repeats)).length;
   if (resend && n) {
     const label = n > 1 ? `Resend ${n}` : 'Resend';
     action.append(element('button', { type: 'button', className: 'action', ariaLabel: `${label} to ${f.userId}`, onclick: resend }, label));

@@ -1,6 +1,6 @@
 // The page of failed messages: who was missed, what the service said, and sending again. It needs a key.
 import { confirm, progress } from './confirm.js';
-import { canResend, header, isMissed, isSuppressed, messageId, messages, row, rowId } from './failurerows.js';
+import { canResend, header, isMissed, isSuppressed, messageId, messages, resentByRow, row, rowId } from './failurerows.js';
 import { $, channelName, channelNames, element, group, pasted, plural } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
@@ -61,6 +61,7 @@ function summarize(matching) {
   const failed = failures.length - suppressed;
   const missed = messages(failures.filter(isMissed)).length;
   const queued = failures.filter((f) => f.state === 'pending').length;
+  const discarded = messages(failures.filter((f) => f.state === 'discarded')).length;
   const sent = failures.filter((f) => f.state === 'sent').length;
 
   const sentences = [
@@ -69,6 +70,7 @@ function summarize(matching) {
     suppressed && `${plural(suppressed, 'more email')} ${suppressed === 1 ? 'was' : 'were'} skipped, because a bounce had blocked the address.`,
     sent && `${sent.toLocaleString()} ${sent === 1 ? 'has' : 'have'} been sent since.`,
     queued && `${queued.toLocaleString()} ${is(queued)} queued.`,
+    discarded && `${discarded.toLocaleString()} ${discarded === 1 ? 'was' : 'were'} discarded, so “Resend all shown” leaves ${discarded === 1 ? 'it' : 'them'} out.`,
     partial && 'There may be more: Herald keeps only the newest 1,000 failures of each channel, and as many skipped emails.',
     matching < failures.length && `The filter matches ${matching.toLocaleString()}.`,
   ];
@@ -81,7 +83,7 @@ function render() {
   rendered = new Map();
   for (const repeats of group(matching, rowId)) {
     const content = JSON.stringify(repeats);
-    const resendRow = mayResend ? () => resend(repeats, false) : null;
+    const resendRow = mayResend ? () => resend(resentByRow(repeats), false) : null;
     rendered.set(content, previous.get(content) ?? row(repeats, resendRow));
   }
 
@@ -148,18 +150,25 @@ function confirmResend(list) {
   const users = new Set(list.map((f) => f.userId));
   const bounces = list.some((f) => f.channel === 'email') ? ' Addresses that have bounced are tried again.' : '';
   return confirm(`Resend ${plural(list.length, 'message')} to ${plural(users.size, 'user')}?`, 'Resend', [element('p', {},
-    `Messages that are queued, or have been sent or read since, are left out. Preferences and quiet hours apply, and nothing is added to an inbox.${bounces}`)]);
+    `Messages that are queued, or have been sent, read or discarded since, are left out. A digest goes out as one message. Preferences and quiet hours apply, and nothing is added to an inbox.${bounces}`)]);
+}
+
+/** @param {Failure[]} list @returns {Promise<boolean>} */
+function confirmDiscarded(list) {
+  return confirm(`Resend ${plural(list.length, 'discarded message')} to ${list[0].userId}?`, 'Resend', [element('p', {},
+    'An operator has discarded this source’s messages from that time, for example to stop a flood.')]);
 }
 
 /**
  * queue resends one message, and reports whether it was still missing. The gateway decides that, because a colleague may be
  * resending it too. If that needs a suppression to be lifted, it asks, unless the operator has agreed already.
- * @param {Failure} f @param {{liftSuppression: boolean, seenAt: number}} consent what the operator has agreed to, and has seen
+ * @param {Failure} f @param {{liftSuppression: boolean, includeDiscarded: boolean, seenAt: number}} consent what the operator has agreed to, and has seen
  * @returns {Promise<boolean>}
  */
 async function queue(f, consent) {
-  const query = new URLSearchParams({ user: f.userId, notification: String(f.notification), channel: f.channel, seenAt: String(consent.seenAt) });
+  const query = new URLSearchParams({ user: f.userId, notification: String(f.resendAs), channel: f.channel, seenAt: String(consent.seenAt) });
   if (consent.liftSuppression && f.channel === 'email') query.set('liftSuppression', 'true');
+  if (consent.includeDiscarded) query.set('includeDiscarded', 'true');
 
   try {
     const response = await load(`resend?${query}`, { method: 'POST', timeout: 30_000 });
@@ -201,7 +210,7 @@ async function queueEach(list, consent) {
     }
   }
 
-  const others = leftOut ? ` ${leftOut.toLocaleString()} ${is(leftOut)} queued, sent or read already.` : '';
+  const others = leftOut ? ` ${leftOut.toLocaleString()} ${is(leftOut)} queued, sent, read or discarded already.` : '';
   if (problem) progress('bad', `Queued ${queued} of ${plural(list.length, 'message')}.${others} The rest could not be queued: ${problem}`);
   else if (queued) progress('none', `Queued ${plural(queued, 'message')}.${others} Each row shows the result.`);
   else progress('none', `Nothing is left to resend.${others}`);
@@ -219,12 +228,14 @@ async function resend(chosen, all) {
   const ids = new Set(chosen.map(messageId));
   const remaining = () => messages(failures.filter(all ? isMissed : canResend).filter((f) => ids.has(messageId(f))));
   const seenAt = all ? 0 : Math.max(...chosen.map((f) => f.stateAt));
+  const includeDiscarded = chosen.every((f) => f.state === 'discarded');
 
   try {
     if (all && !await confirmResend(remaining())) return;
+    if (includeDiscarded && !await confirmDiscarded(remaining())) return;
 
     if (await refresh()) {
-      await queueEach(remaining(), { liftSuppression: all, seenAt });
+      await queueEach(remaining(), { liftSuppression: all, includeDiscarded, seenAt });
       await refresh();
     } else {
       progress('bad', 'Nothing was resent, because the list could not be read.');

@@ -8,7 +8,7 @@ import { kindLabel } from './timeline.js';
 
 /**
  * @typedef {{workspace?: string, kind: string, at?: number, how: string}} Unsubscribe
- * @typedef {{id: number, kind?: string, title?: string, reason: string, declined: boolean}} Missed
+ * @typedef {{id: number, kind?: string, title?: string, reason: string, declined: boolean, count: number}} Missed
  * @typedef {{resubscribe: {ends: Unsubscribe[], needsConsent: boolean},
  *   resend: {missed: Missed[], withDeclined: Missed[], discarded?: Missed[], suppressed: boolean, noAddress: boolean, stillOff?: number}}} Plan
  * @typedef {import('./profile.js').User & {userId: string, summary?: {email: {reason: string}},
@@ -83,9 +83,9 @@ async function resubscribe(u, call) {
 function preview(list, partial) {
   if (!list.length) return [paragraph('Nothing has failed, so there is nothing to resend unless you tick a box.')];
 
-  const items = list.map((m) => element('li', {}, element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : '', m.reason === 'discarded' ? ' (discarded by the operator)' : ''));
+  const items = list.map((m) => element('li', {}, m.count > 1 ? `Digest of ${m.count.toLocaleString()}, with ` : '', element('bdi', {}, m.title || kindLabel(m.kind, user?.kindLabels) || `Notification ${m.id}`), m.declined ? ' (declined)' : '', m.reason === 'discarded' ? ' (discarded by the operator)' : ''));
   const limit = partial ? ' These are the newest; resend again for any older ones.' : '';
-  return [paragraph(`This sends ${plural(list.length, 'unread notification')} by email, one email each. A group counts as one.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
+  return [paragraph(`This sends ${plural(list.length, 'email')}, one for each unread notification, group or failed digest.${limit}`), element('ul', { tabIndex: 0 }, ...items)];
 }
 
 /** @param {User} u @param {Call} call @returns {Promise<string>} what has happened, or nothing if it was cancelled */
@@ -96,7 +96,7 @@ async function resend(u, call) {
 
   const declined = withDeclined.filter((m) => m.declined).length;
   const includeDeclined = checkbox('include-declined', false, `Also send ${plural(declined, 'notification')} that the user had declined, by turning email off. They have asked for that.`);
-  const includeDiscarded = checkbox('include-discarded', false, `Also send ${discarded.length === maxMissed ? 'the newest ' : ''}${plural(discarded.length, 'notification')} whose email an operator had discarded, for example to stop a flood.`);
+  const includeDiscarded = checkbox('include-discarded', false, `Also send ${discarded.length === maxMissed ? 'the newest ' : ''}${plural(discarded.length, 'email')} that an operator has discarded, for example to stop a flood.`);
   const lift = checkbox('lift-suppression', true, 'Try this address again, although it has bounced. I have checked that it works now; further bounces harm all your email.');
 
   const list = element('div', {});
@@ -129,7 +129,7 @@ async function resend(u, call) {
   if (!resent.length) return 'Nothing is left to resend: these are queued, sent or read already.';
 
   follow(u.userId, new Set(resent.map((/** @type {Missed} */ m) => m.id)));
-  return `${plural(resent.length, 'notification')} ${resent.length === 1 ? 'was' : 'were'} queued for email. The rows below show the result.`;
+  return `${plural(resent.length, 'email')} ${resent.length === 1 ? 'was' : 'were'} queued. The rows below show the result.`;
 }
 
 /**

@@ -20,7 +20,6 @@ import (
 
 	"herald/internal/inbox"
 	"herald/internal/notify"
-	"herald/internal/notify/via"
 	"herald/internal/redis/redisx"
 )
 
@@ -149,7 +148,7 @@ func (s *Store) joinFrom(ctx context.Context, w Window, from, opener notify.ID, 
 	ctx, cancel := context.WithTimeout(ctx, s.budget)
 	defer cancel()
 	code, _, _ := strings.Cut(m.Code, " ")
-	code, _, _ = strings.Cut(code, via.SeriesMark)
+	code, _, _ = strings.Cut(code, "@") // a resend's number or a series may follow
 	f, urgency, _ := notify.ParseFallbackCode(code)
 	if lane.Length > 0 {
 		f.Digest = lane.Length

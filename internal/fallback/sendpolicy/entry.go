@@ -45,7 +45,10 @@ func ParseEntry(text string) (e QueueEntry, ok bool) {
 }
 
 // Text returns the entry in the form that ParseEntry reads.
-func (e QueueEntry) Text() string {
+func (e QueueEntry) Text() string { return e.Code() + " " + e.Reference + " " + e.Receiver }
+
+// Code returns the first word of Text, which is all that a member of a digest window stores.
+func (e QueueEntry) Code() string {
 	code := string(e.AppendCode(nil, e.Urgency))
 	if e.Grouped {
 		code += via.GroupMark
@@ -57,7 +60,7 @@ func (e QueueEntry) Text() string {
 		code += via.SeriesMark + e.Series
 	}
 
-	return code + " " + e.Reference + " " + e.Receiver
+	return code
 }
 
 const timerMark = "digest "

@@ -12,6 +12,7 @@ import (
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/inbox"
 	"herald/internal/notify"
+	"herald/internal/notify/via"
 	"herald/internal/recipients"
 	"herald/internal/recipients/workspaces"
 )
@@ -173,6 +174,16 @@ func (s *FactLoader) loadDiscards(ctx context.Context, items []*Item) (err error
 	}
 
 	return nil
+}
+
+// Discards reports whether the operator has discarded the messages of a stored notification on a channel.
+func (s *FactLoader) Discards(ctx context.Context, frame string, channel via.Spec) (bool, error) {
+	it := &Item{Channel: channel, Frame: frame}
+	it.lockedChannel = s.Preferences.Catalogue().Locks(notify.LabelsOf(frame).Kind, channel.Name)
+
+	err := s.loadDiscards(ctx, []*Item{it})
+
+	return it.Discarded, err
 }
 
 // loadForgotten handles a large group, which has dropped its oldest events and only counts them. It works out how many

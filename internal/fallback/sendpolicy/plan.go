@@ -75,7 +75,7 @@ type Move struct {
 // Next returns the next move for a window that has closed. needed are its verdicts after Reconcile. The first case that
 // applies decides. Next changes none of its arguments.
 func Next(w Window, needed []*Verdict, now time.Time) Move {
-	held, due := partition(needed, isHeldByPause)
+	held, due := Partition(needed, isHeldByPause)
 	slices.SortFunc(due, NewestFirst)
 
 	inTime := !w.TooLate && len(due) > 0
@@ -186,19 +186,19 @@ func sequenceDelay(w Window, due []*Verdict, now time.Time) time.Duration {
 // send returns the move that sends a digest, or the next message of a sequence. Only a sequence sends a notification
 // that needs a message of its own, because the flood limit applies there.
 func send(w Window, due []*Verdict) Move {
-	loners, shared := partition(due, goesAlone)
+	loners, shared := Partition(due, goesAlone)
 	move := Move{Kind: Send, Verdicts: shared, Paused: isPaused(due), Advances: w.InOrder || (w.Continued && len(loners) > 0)}
 
 	next := nextInSequence(due, w.Continued)
 	if len(shared) == 0 && w.InSequence() && next != nil {
-		move.Verdicts, loners = partition(loners, func(v *Verdict) bool { return v == next })
+		move.Verdicts, loners = Partition(loners, func(v *Verdict) bool { return v == next })
 	}
 
 	// A sequence keeps the rest, except for flooded files, which every exempt one would have to pass again. A flooded
 	// invitation must stay, so the other flooded files then stay too. Otherwise they could overtake it.
 	keepsFlooded := slices.ContainsFunc(due, func(v *Verdict) bool { return v.Ordered && v.Flooded })
 	stays := func(v *Verdict) bool { return w.InOrder || (w.Continued && (keepsFlooded || !v.Flooded)) }
-	move.Rest, move.Loners = partition(loners, stays)
+	move.Rest, move.Loners = Partition(loners, stays)
 
 	if !w.InSequence() && mustWait(shared) { // only loners may be sent now, and they take no digest along
 		return Move{Kind: Carry, Loners: loners, Rest: shared, Paused: move.Paused}
@@ -221,7 +221,7 @@ func giveUp(w Window, due []*Verdict) Move {
 // needsOrderedLane reports whether a digest's loners must move to the lane digests.InOrder, because one of them must
 // keep its order. They stay if they go out despite the user's quiet hours or pause, because that lane would hold them.
 func needsOrderedLane(due []*Verdict) bool {
-	ordered, _ := partition(due, func(v *Verdict) bool { return v.Ordered })
+	ordered, _ := Partition(due, func(v *Verdict) bool { return v.Ordered })
 	ignoresQuiet := slices.ContainsFunc(ordered, (*Verdict).Postpones) && !mustWait(ordered)
 
 	return len(ordered) > 0 && !ignoresQuiet && !isPaused(due)
@@ -238,7 +238,7 @@ func staysBehind(v *Verdict) bool {
 // mixesWorkspaces reports whether a custom channel's digest covers several workspaces. It must not, because the app may
 // send it through one customer's account. Only release 0.13.0 and earlier ones fill a window like that.
 func mixesWorkspaces(due []*Verdict) bool {
-	_, shared := partition(due, goesAlone)
+	_, shared := Partition(due, goesAlone)
 	differs := func(v *Verdict) bool { return v.Labels.Workspace != shared[0].Labels.Workspace }
 
 	return due[0].Channel.Custom && slices.ContainsFunc(shared, differs)
@@ -264,7 +264,7 @@ func workspaceLane(v *Verdict) digests.Lane {
 
 // join returns the move that takes some of the due verdicts to other lanes, oldest first.
 func join(due []*Verdict, leaves func(*Verdict) bool, laneOf func(*Verdict) digests.Lane, held []*Verdict) Move {
-	leaving, staying := partition(due, leaves)
+	leaving, staying := Partition(due, leaves)
 	move := Move{Kind: Join, Rest: slices.Concat(staying, held)}
 
 	for _, v := range slices.Backward(leaving) {
@@ -279,7 +279,8 @@ func join(due []*Verdict, leaves func(*Verdict) bool, laneOf func(*Verdict) dige
 // NewestFirst compares verdicts in the order in which a digest lists them.
 func NewestFirst(a, b *Verdict) int { return cmp.Compare(b.ID, a.ID) }
 
-func partition(verdicts []*Verdict, matches func(*Verdict) bool) (matching, others []*Verdict) {
+// Partition separates the verdicts that match from the others.
+func Partition(verdicts []*Verdict, matches func(*Verdict) bool) (matching, others []*Verdict) {
 	for _, v := range verdicts {
 		if matches(v) {
 			matching = append(matching, v)

@@ -92,6 +92,17 @@ func (s *FactLoader) WindowCandidates(ctx context.Context, scope DecisionScope, 
 		scope.Entry = entry
 		scope.ID = m.ID
 
+		if entry.Resend != 0 {
+			resent, err := s.EntryCandidates(ctx, scope, nil, scope.Channel)
+			if err != nil {
+				return nil, err
+			}
+
+			candidates = append(candidates, resent...)
+
+			continue
+		}
+
 		series, err := s.loadSeries(ctx, scope)
 		if err != nil {
 			return nil, err

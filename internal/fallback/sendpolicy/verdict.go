@@ -165,5 +165,5 @@ func (c *Candidate) Decide() []*Verdict {
 
 // Split separates the verdicts that send or wait from the verdicts that skip.
 func Split(verdicts []*Verdict) (needed, skipped []*Verdict) {
-	return partition(verdicts, func(v *Verdict) bool { return v.Action != delivery.Skip })
+	return Partition(verdicts, func(v *Verdict) bool { return v.Action != delivery.Skip })
 }

@@ -82,6 +82,8 @@ type Event struct {
 
 	Times int `json:"times,omitempty"` // how often it has happened in a row, if more than once
 
+	Message *Message `json:"-"` // of Channel and Outcome, if the message has several notifications
+
 	Resent  bool `json:"-"` // the Outcome comes from a resend
 	NoHurry bool `json:"-"` // Log.Keep may wait for further events before it writes
 }

@@ -120,6 +120,7 @@ type Answer struct {
 	Attachments *[]Attachment `json:"attachments,omitempty"` // of its email, while they are stored
 	emailID     string
 
+	frame    string    // as stored, or ""
 	resendAs notify.ID // see trail.resendAs
 	shows    notify.ID // the earlier event that a group's item shows since its own was recalled
 

@@ -31,7 +31,7 @@ func showEvent(line keyschema.Entry) (any, error) {
 		item["by"] = e.Detail
 	case history.Skipped, history.Due, history.Cancelled:
 		item = keyschema.Item{"kind": e.Kind, "workspace": e.Workspace, "about": e.About, "ref": e.EventRef, "scheduledId": e.Ref}
-	case sendpolicy.AlsoShown:
+	case sendpolicy.AlsoShown, sendpolicy.FailedDigest:
 		item["channel"] = e.Ref
 	case history.Repaired:
 		item["channel"] = e.Ref

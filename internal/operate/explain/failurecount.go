@@ -2,7 +2,9 @@ package explain
 
 import (
 	"context"
+	"slices"
 
+	"herald/internal/notify"
 	"herald/internal/notify/via"
 	"herald/internal/recipients"
 )
@@ -37,23 +39,28 @@ func (j *Journal) CountFailures(ctx context.Context) (map[string]FailureCount, e
 	return counts, nil
 }
 
-// countExcept counts the failures whose notification has no later entry among the resent ones.
+// countExcept counts the failures of which no notification has a later entry among the resent ones.
 func (l listing) countExcept(resent listing) (n int) {
 	if len(l.entries) == 0 {
 		return 0
 	}
 
-	notification := func(f Failure) Failure { return Failure{UserID: f.UserID, Notification: f.Notification} }
+	type notification struct {
+		userID string
+		id     notify.ID
+	}
 
-	resentAt := map[Failure]int64{}
+	resentAt := map[notification]int64{}
 	for _, entry := range resent.entries {
 		f := parseFailure(entry)
-		resentAt[notification(f)] = f.At
+		resentAt[notification{f.UserID, f.Notification}] = f.At
 	}
 
 	for _, entry := range l.entries {
 		f := parseFailure(entry)
-		if f.At >= resentAt[notification(f)] {
+		isResent := func(id notify.ID) bool { return resentAt[notification{f.UserID, id}] > f.At }
+
+		if !slices.ContainsFunc(f.members(), isResent) {
 			n++
 		}
 	}

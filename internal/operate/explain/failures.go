@@ -27,9 +27,8 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// Limit: The list of failures does not count people. Each device, and each notification of a digest, has its own
-// entry, with its last failure. Of webhooks, only notification.unacked is listed. Addresses are masked there, but a
-// user id that is an address is not.
+// Limit: The list of failures does not count people. Each device has its own entry, with its last failure. Of
+// webhooks, only notification.unacked is listed. Addresses are masked there, but a user id that is an address is not.
 
 // failuresKey: zset with all scores 0; a channel's last FailuresKept failures, each as its cursor, a tab and its JSON.
 // Lives for the retention after the last one.
@@ -93,6 +92,8 @@ type Failure struct {
 	Reason       string    `json:"reason"` // as in a Step
 	Detail       string    `json:"detail"` // the service's words, without addresses; "" if there are none
 
+	Notifications []notify.ID `json:"notifications,omitempty"` // all that a digest has, newest first
+
 	message string // see messageHash
 }
 
@@ -128,6 +129,13 @@ func messageHash(id notify.ID, channel, receiver string) string {
 	return shortHash(fmt.Sprintln(id, channel, receiver))
 }
 
+// members returns the message's notifications, beginning with the one under which it is listed.
+func (f Failure) members() []notify.ID {
+	others := slices.DeleteFunc(slices.Clone(f.Notifications), func(id notify.ID) bool { return id == f.Notification })
+
+	return append([]notify.ID{f.Notification}, others...)
+}
+
 func (f Failure) wasFor(receiver string) bool {
 	return f.message == messageHash(f.Notification, f.Channel, receiver)
 }
@@ -140,7 +148,17 @@ func shortHash(s string) string {
 // failuresOf returns the entries that an event adds to the lists.
 func failuresOf(e history.Event) (list []Failure) {
 	add := func(channel, receiver, reason, detail string) {
-		list = append(list, Failure{strings.Clone(e.UserID), e.ID, channel, e.At.UnixMilli(), reason, detail, messageHash(e.ID, channel, receiver)})
+		if !e.Message.ListAs(e.ID) {
+			return
+		}
+
+		f := Failure{UserID: strings.Clone(e.UserID), Notification: e.ID, Channel: channel, At: e.At.UnixMilli(), Reason: reason, Detail: detail}
+		f.message = messageHash(e.ID, channel, receiver)
+		if e.Message != nil {
+			f.Notifications = e.Message.Digest
+		}
+
+		list = append(list, f)
 	}
 
 	switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 
 	"herald/internal/delivery"
 	"herald/internal/inbox"
@@ -16,7 +17,12 @@ import (
 type FollowUp struct {
 	Failure
 	notify.Labels
-	Title string `json:"title,omitempty"`
+	Title  string `json:"title,omitempty"`
+	Events int    `json:"events,omitempty"` // of a group
+
+	// ResendAs is the notification that the other fields describe. For a digest, it is the first one that is still
+	// needed.
+	ResendAs notify.ID `json:"resendAs"`
 
 	State   State  `json:"state"`
 	StateAt int64  `json:"stateAt"`        // when the message reached this state, in Unix ms
@@ -28,20 +34,16 @@ const (
 	sentElsewhere    State = "sent_elsewhere" // sent to another browser or phone of the user
 	notificationRead State = "read"
 	notificationGone State = "gone"
+	discarded        State = "discarded" // it is not sent, and the operator has discarded it since
 )
 
 // FollowUps looks up what has happened to failed messages since they failed. It takes a round trip for each failure and
 // for each user, and fails with redisx.ErrUnavailable.
-func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]FollowUp, error) {
+func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) (_ []FollowUp, err error) {
 	list := make([]FollowUp, len(failures))
 	journals := map[string][]history.Event{}
 
 	for i, failure := range failures {
-		n, stored, err := e.resendable(ctx, failure.UserID, failure.Notification)
-		if err != nil {
-			return nil, err
-		}
-
 		journal, cached := journals[failure.UserID]
 		if !cached {
 			journal, _, err = e.Journal.read(ctx, failure.UserID)
@@ -51,16 +53,67 @@ func (e *Explainer) FollowUps(ctx context.Context, failures []Failure) ([]Follow
 			journals[failure.UserID] = journal
 		}
 
-		t := trail{Notification: n, id: failure.Notification}
-		t.readJournal(journal)
-		list[i] = t.followUp(failure, stored)
-
-		fr := parseFrame(n.JSON)
-		list[i].Labels = cmp.Or(fr.Labels, storedLabelsOf(journal, failure.Notification).Labels)
-		list[i].Title = titleOf(fr.Message)
+		list[i], err = e.followUpMessage(ctx, failure, journal)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	return list, nil
+}
+
+// needlessStates are the states of a notification that "Resend all" passes over, with the most final one first.
+var needlessStates = []State{notificationGone, notificationRead, discarded}
+
+// followUpMessage describes a message by the first of its notifications that is still needed.
+func (e *Explainer) followUpMessage(ctx context.Context, failure Failure, journal []history.Event) (best FollowUp, _ error) {
+	for _, id := range failure.members() {
+		followUp, err := e.followUpNotification(ctx, failure, id, journal)
+		if err != nil || !slices.Contains(needlessStates, followUp.State) {
+			return followUp, err
+		}
+
+		if slices.Index(needlessStates, followUp.State) > slices.Index(needlessStates, best.State) {
+			best = followUp
+		}
+	}
+
+	return best, nil
+}
+
+func (e *Explainer) followUpNotification(ctx context.Context, failure Failure, id notify.ID, journal []history.Event) (FollowUp, error) {
+	n, stored, err := e.resendable(ctx, failure.UserID, id)
+	if err != nil {
+		return FollowUp{}, err
+	}
+
+	t := trail{Notification: n, id: id}
+	t.readJournal(journal)
+
+	fr := parseFrame(n.JSON)
+	followUp := t.followUp(failure, stored)
+	followUp.ResendAs = id
+	followUp.Labels = cmp.Or(fr.Labels, storedLabelsOf(journal, id).Labels)
+	followUp.Title = titleOf(fr.Message)
+
+	if fr.Group != nil {
+		followUp.Events = fr.Group.Count
+	}
+
+	if followUp.State != Failed && followUp.State != Skipped {
+		return followUp, nil
+	}
+
+	isDiscarded, err := e.isDiscarded(ctx, n.JSON, failure.Channel)
+	if isDiscarded {
+		followUp.State = discarded
+	}
+
+	return followUp, err
+}
+
+func (e *Explainer) isDiscarded(ctx context.Context, frame, channel string) (bool, error) {
+	return e.factLoader(&facts{}).Discards(ctx, frame, via.Of(channel))
 }
 
 // resendable returns a stored notification, even if it is a group's event that one of another kind has replaced.
@@ -73,9 +126,9 @@ func (e *Explainer) resendable(ctx context.Context, userID string, id notify.ID)
 
 // MissedAt returns when a message last failed or was skipped, in Unix ms. It returns 0 if the message needs no resend,
 // because it is pending, or was sent or read. A message that has reached only some devices needs one only if the
-// operator has asked for it after seeing that: seenAt is the FollowUp.StateAt that they saw, or 0. It fails with
-// redisx.ErrUnavailable.
-func (e *Explainer) MissedAt(ctx context.Context, userID string, id notify.ID, channel string, seenAt int64) (at int64, _ error) {
+// operator has asked for it after seeing that: seenAt is the FollowUp.StateAt that they saw, or 0. A discarded
+// message needs one only with withDiscarded. It fails with redisx.ErrUnavailable.
+func (e *Explainer) MissedAt(ctx context.Context, userID string, id notify.ID, channel string, seenAt int64, withDiscarded bool) (at int64, _ error) {
 	journal, _, err := e.Journal.read(ctx, userID)
 	if err != nil {
 		return 0, err
@@ -83,6 +136,11 @@ func (e *Explainer) MissedAt(ctx context.Context, userID string, id notify.ID, c
 
 	n, _, err := e.resendable(ctx, userID, id) // last, because its delivery records are never behind the journal
 	if err != nil {
+		return 0, err
+	}
+
+	isDiscarded, err := e.isDiscarded(ctx, n.JSON, channel)
+	if err != nil || (isDiscarded && !withDiscarded) {
 		return 0, err
 	}
 

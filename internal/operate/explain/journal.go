@@ -93,6 +93,10 @@ func (j *Journal) Keep(e history.Event) {
 	}
 	line := lineOf(e)
 	failures := failuresOf(e)
+	if len(failures) > 0 && failures[0].Notifications != nil && failures[0].Reason != string(Sent) {
+		defer j.Keep(sendpolicy.FailedDigestLine(e))
+	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if at, ok := j.erased[e.UserID]; ok && e.ID != 0 && int64(e.ID) <= at.UnixMilli() {
@@ -388,7 +392,7 @@ func ofMessage(line any) bool {
 	what := history.What(fields[2])
 
 	return len(fields) == sentLineFields || what == history.Channel || what == history.Outcome || what == history.Complained || what == wasRecalled ||
-		what == sendpolicy.AlsoShown
+		what == sendpolicy.AlsoShown || what == sendpolicy.FailedDigest
 }
 
 // withdraw removes the lines about messages that have outlasted their user's erasure; see delayed.While.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"herald/internal/delivery"
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/notify"
 	"herald/internal/recipients"
 )
@@ -25,6 +26,7 @@ type MissedNotification struct {
 	Workspace string    `json:"workspace,omitempty"`
 	Reason    string    `json:"reason"`   // the same values as Step.Reason
 	Declined  bool      `json:"declined"` // the user had turned off email for it
+	Count     int       `json:"count"`    // of the notifications that a resend sends, which are several for a failed digest
 
 	At int64 `json:"-"` // when the email failed or was skipped, in Unix ms
 }
@@ -39,8 +41,17 @@ type MissedEmail struct {
 
 	Suppressed bool `json:"suppressed"`
 	NoAddress  bool `json:"noAddress"`
+}
+
+// missedSearch collects a user's missed emails, newest first.
+type missedSearch struct {
+	*Explainer
+	facts    *facts
+	digestOf map[notify.ID]notify.ID // see sendpolicy.FailedDigests
 
 	considered map[notify.ID]bool // keyed by Answer.resendAs
+	found      []MissedNotification
+	stillOff   int
 }
 
 // MissedEmail returns the emails that a user has missed. It leaves out emails for which a resend is already pending.
@@ -51,15 +62,40 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail
 		return MissedEmail{}, err
 	}
 
+	search := missedSearch{Explainer: e, facts: f, considered: map[notify.ID]bool{}}
+	search.digestOf = sendpolicy.FailedDigests(f.journal, recipients.Email)
+
+	if err := search.run(ctx); err != nil {
+		return MissedEmail{}, err
+	}
+
 	none := []MissedNotification{}
-	m := MissedEmail{Missed: none, WithDeclined: none, Discarded: none, Suppressed: f.contact.Bounce() != nil, NoAddress: f.contact.Email == ""}
-	m.considered = map[notify.ID]bool{}
+	m := MissedEmail{Missed: none, WithDeclined: none, Discarded: none, StillOff: search.stillOff}
+	m.Suppressed = f.contact.Bounce() != nil
+	m.NoAddress = f.contact.Email == ""
+
+	for _, missed := range search.found {
+		switch {
+		case missed.Reason == delivery.Discarded:
+			m.Discarded = withOlder(m.Discarded, missed)
+		case missed.Declined:
+			m.WithDeclined = withOlder(m.WithDeclined, missed)
+		default:
+			m.Missed = withOlder(m.Missed, missed)
+			m.WithDeclined = withOlder(m.WithDeclined, missed)
+		}
+	}
+
+	return m, nil
+}
+
+func (m *missedSearch) run(ctx context.Context) error {
 	before := notify.MaxID
 
 	for range searchedMissed / missedPage {
-		rows, next, err := e.page(ctx, f, before, missedPage, false)
+		rows, next, err := m.page(ctx, m.facts, before, missedPage, false)
 		if err != nil {
-			return MissedEmail{}, err
+			return err
 		}
 
 		for _, r := range rows {
@@ -68,13 +104,11 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail
 			}
 
 			a, err := r.explain()
-			if err != nil {
-				return MissedEmail{}, err
+			if err == nil {
+				err = m.consider(ctx, a)
 			}
-
-			m.consider(f, a)
-			if len(m.Missed) == maxMissed && len(m.Discarded) == maxMissed {
-				return m, nil
+			if err != nil {
+				return err
 			}
 		}
 
@@ -84,12 +118,12 @@ func (e *Explainer) MissedEmail(ctx context.Context, userID string) (MissedEmail
 		before = notify.ID(*next)
 	}
 
-	return m, nil
+	return nil
 }
 
-func (m *MissedEmail) consider(f *facts, a Answer) {
+func (m *missedSearch) consider(ctx context.Context, a Answer) error {
 	if a.resendAs == 0 || a.email().State == "" || m.considered[a.resendAs] {
-		return
+		return nil
 	}
 	m.considered[a.resendAs] = true
 
@@ -97,27 +131,40 @@ func (m *MissedEmail) consider(f *facts, a Answer) {
 	declined := s.State == Skipped && s.Reason == delivery.TurnedOff && s.by != delivery.Catalogue
 	noAddress := s.State == Skipped && (s.Reason == delivery.NoReceiver || s.Reason == delivery.Suppressed)
 	if s.State != Failed && !noAddress && !declined && s.Reason != delivery.Discarded {
-		return
+		return nil
 	}
 
-	now := f.wishes(a.labels(), recipients.Email)
+	now := m.facts.wishes(a.labels(), recipients.Email)
 	if now.TurnedOff != "" || now.Muted != "" {
-		m.StillOff++
-		return
+		m.stillOff++
+		return nil
 	}
 
-	missed := MissedNotification{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined}
+	missed := MissedNotification{ID: a.resendAs, Kind: a.Kind, Title: a.Title, Workspace: a.Workspace, Reason: s.Reason, Declined: declined, Count: 1}
 	missed.At = cmp.Or(s.endedAt(), int64(a.resendAs)) // a discarded email has no time until its turn comes
 
-	if s.Reason == delivery.Discarded {
-		m.Discarded = withOlder(m.Discarded, missed)
-		return
+	isDiscarded, err := m.isDiscarded(ctx, a.frame, recipients.Email)
+	if isDiscarded {
+		missed.Reason = delivery.Discarded
 	}
 
-	if !declined {
-		m.Missed = withOlder(m.Missed, missed)
+	m.add(missed)
+
+	return err
+}
+
+// add counts a notification in the entry of its failed digest, or else gives it an entry of its own.
+func (m *missedSearch) add(missed MissedNotification) {
+	digest, hasFailed := m.digestOf[missed.ID]
+
+	for i, other := range m.found {
+		if hasFailed && m.digestOf[other.ID] == digest && other.Reason == missed.Reason {
+			m.found[i].Count++
+			return
+		}
 	}
-	m.WithDeclined = withOlder(m.WithDeclined, missed)
+
+	m.found = append(m.found, missed)
 }
 
 // withOlder appends an older notification to a list, if the list has room.

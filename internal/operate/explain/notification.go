@@ -127,6 +127,7 @@ func (e *Explainer) notification(ctx context.Context, f *facts, id notify.ID) (A
 		return Answer{}, err
 	}
 	a.resendAs = t.resendAs()
+	a.frame = t.JSON
 
 	if err := e.readChoice(ctx, f, a.labels()); err != nil {
 		return Answer{}, err

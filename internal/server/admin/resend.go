@@ -20,7 +20,7 @@ var resendScopes = []auth.Scopes{auth.ScopePublish, auth.ScopeSupport}
 
 // resend handles POST /resend?user=<id>&notification=<id>&channel=<name>. Unlike the API's resend route, it queues the
 // message only if the user is still missing it, and responds with "queued":false otherwise. The failures page adds
-// seenAt; see explain.Explainer.MissedAt.
+// seenAt and includeDiscarded; see explain.Explainer.MissedAt.
 func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 	key, p := a.requireKey(r, resendScopes...)
 	if p != nil {
@@ -53,7 +53,7 @@ func (a *Admin) resend(w http.ResponseWriter, r *http.Request) {
 
 	seenAt, _ := strconv.ParseInt(query.Get("seenAt"), 10, 64) // 0 is the safe default
 
-	missedAt, err := a.Explainer.MissedAt(r.Context(), userID, id, channels[0], seenAt)
+	missedAt, err := a.Explainer.MissedAt(r.Context(), userID, id, channels[0], seenAt, query.Get("includeDiscarded") == "true")
 	if err != nil {
 		http.Error(w, problem(err), http.StatusServiceUnavailable)
 		return

@@ -213,6 +213,18 @@ func (g *Gateway) Admin(path string, header ...string) Answer {
 	return a
 }
 
+// Operate sends the admin listener a request as the dashboard's pages do.
+func (g *Gateway) Operate(method, path, body string) Answer {
+	g.t.Helper()
+
+	a, err := g.send(method, g.AdminURL+path, body, []string{"Herald-Key: " + Key})
+	if err != nil {
+		g.t.Fatalf("%s %s of the admin listener: %v", method, path, err)
+	}
+
+	return a
+}
+
 // Metric returns the value of one series of /metrics, written as there:
 // name{label="value"}, labels in alphabetical order. It fails the test if there is no such
 // series, so that a misspelt one does not count as zero.

@@ -13,3 +13,13 @@ func (s *Site) Backend(method, path, body string, header ...string) Response {
 
 	return response
 }
+
+// Operate sends a request of the dashboard's pages to the first node.
+func (s *Site) Operate(method, path, body string) Response {
+	s.t.Helper()
+	s.settled = s.settled && method == http.MethodGet
+
+	answer := s.nodes[0].Operate(method, path, body)
+
+	return Response{Status: answer.Status, Body: []byte(answer.Body)}
+}

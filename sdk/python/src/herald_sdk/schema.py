@@ -1076,12 +1076,7 @@ class Timeline(_Timeline, total=False):
     """
 
 
-class Failure(TypedDict):
-    """An email, push notification or webhook that has failed permanently.
-
-    Each browser or device has its own entry.
-    """
-
+class _Failure(TypedDict):
     userId: str
     """The user's ID."""
     notification: int
@@ -1094,6 +1089,16 @@ class Failure(TypedDict):
     """One of `no_receiver`, `rejected`, `receiver_gone` and `given_up` (retries exhausted)."""
     detail: str
     """The service's response, with email addresses masked. It can be empty."""
+
+
+class Failure(_Failure, total=False):
+    """An email, push notification or webhook that has failed permanently.
+
+    Each browser or device has its own entry.
+    """
+
+    notifications: list[int]
+    """The IDs of a digest's notifications, newest first. Resending `notification` resends them all."""
 
 
 class FailurePage(TypedDict):

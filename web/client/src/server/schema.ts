@@ -811,6 +811,8 @@ export interface Failure {
   userId: string;
   /** The notification's ID. */
   notification: number;
+  /** The IDs of a digest's notifications, newest first. Resending `notification` resends them all. */
+  notifications?: number[];
   /** One of `email`, `webpush`, `mobile` and `webhook`, or a custom channel's name. */
   channel: string;
   /** When the message failed, in Unix milliseconds. */
