@@ -2,7 +2,9 @@ package app
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"herald/internal/base/wakeup"
@@ -21,17 +23,40 @@ func (g *Gateway) troubles() delivery.Troubles {
 // troubleChanged is the delivery.GateOptions.Changed of all channels.
 func (g *Gateway) troubleChanged() { wakeup.Send(g.troubled) }
 
+func (g *Gateway) channelReports() delivery.Reports {
+	reports := g.fallback.Reports()
+	if g.webhooks != nil {
+		reports[via.Webhook.Name] = g.webhooks.Report()
+	}
+
+	return reports
+}
+
 // troubleReporter tells the doctor and the other nodes what this node's channels have met.
 func troubleReporter(g *Gateway) module.Module {
+	g.members.Answer(runsQuestion, func(context.Context, []byte) ([]byte, error) { return json.Marshal(g.channelReports().Runs()) })
+
 	return module.Module{Run: func(ctx context.Context) {
-		g.troubles().Follow(ctx, g.troubled, func() delivery.Reports {
-			reports := g.fallback.Reports()
-			if g.webhooks != nil {
-				reports[via.Webhook.Name] = g.webhooks.Report()
-			}
-			return reports
-		})
+		var peers sync.WaitGroup
+		defer peers.Wait()
+
+		peers.Go(func() { delivery.FollowPeers(ctx, g.channelReports, g.askForRuns) })
+		g.troubles().Follow(ctx, g.troubled, g.channelReports)
 	}}
+}
+
+const runsQuestion = "runs"
+
+// askForRuns returns the answers of the other nodes. It leaves out a node that is silent, or too old for the question.
+func (g *Gateway) askForRuns(ctx context.Context) (all []delivery.Runs) {
+	for _, answer := range g.members.Ask(ctx, runsQuestion, nil) {
+		var runs delivery.Runs
+		if !answer.Self && answer.Err == nil && json.Unmarshal(answer.Body, &runs) == nil {
+			all = append(all, runs)
+		}
+	}
+
+	return all
 }
 
 // storedFindings implements storedFinder. E-mail's are part of DiagnoseEmail.

@@ -118,7 +118,7 @@ func (g *Gate) Observe(userID, messageID string, o Outcome) Outcome {
 	case o.Result == Sent:
 		g.onSuccessLocked(now, key)
 	case kind != noFailure:
-		o = g.onFailureLocked(now, key, kind, o)
+		o = g.onFailureLocked(now, userID, key, kind, o)
 	}
 
 	// While half-open, every outcome counts as the probe. One that has caused a pause has reopened the breaker by now.
@@ -133,12 +133,12 @@ func (g *Gate) Observe(userID, messageID string, o Outcome) Outcome {
 
 func (g *Gate) onSuccessLocked(now time.Time, key attemptKey) {
 	// The first success also ends what was reported before a restart.
-	if g.history.inLongRun() || g.history.successes == 0 {
+	if g.history.inLongRun() || g.health.run.isLong() || g.history.successes == 0 {
 		g.o.Changed()
 	}
 
 	g.history.recordSuccess(now, key)
-	g.health.lastFailure = Trouble{}
+	g.health.recordSuccess(now)
 
 	// A success during a pause does not end it, because the attempt may have begun before the outage.
 	if g.breaker.stateAt(now) != open {
@@ -146,7 +146,7 @@ func (g *Gate) onSuccessLocked(now time.Time, key attemptKey) {
 	}
 }
 
-func (g *Gate) onFailureLocked(now time.Time, key attemptKey, kind failureKind, o Outcome) Outcome {
+func (g *Gate) onFailureLocked(now time.Time, userID string, key attemptKey, kind failureKind, o Outcome) Outcome {
 	wasInLongRun := g.history.inLongRun()
 	v := g.history.recordFailure(key, kind, o, g.breaker.stateAt(now))
 	if g.history.inLongRun() && !wasInLongRun {
@@ -154,12 +154,12 @@ func (g *Gate) onFailureLocked(now time.Time, key attemptKey, kind failureKind, 
 	}
 
 	o = g.applyLocked(now, v, o)
-	if wasInLongRun || o.Result != Refused { // a misconfigured relay calls every address unknown
+	if wasInLongRun || g.health.run.isLong() || o.Result != Refused { // a misconfigured relay calls every address unknown
 		o.DeadAddress = false
 	}
 
-	g.health.recordFailure(now, kind, o)
-	if g.health.trouble.At == now.UnixMilli() || g.history.inLongRun() {
+	g.health.recordFailure(now, userID, kind, o)
+	if g.health.trouble.At == now.UnixMilli() || g.history.inLongRun() || g.health.run.isLong() {
 		g.o.Changed()
 	}
 
@@ -262,6 +262,8 @@ func (g *Gate) Report() Report {
 	now := g.o.Now()
 
 	r := g.health.report(now, g.o.TroubleTTL, g.history.inLongRun())
+	r.gate = g
+
 	if r.Paused {
 		r.Trouble.NextProbe = now.Add(g.breaker.pauseLeft(now)).UnixMilli()
 		r.Trouble.RisksLockout = g.breaker.risksLockout

@@ -12,13 +12,35 @@ type health struct {
 	counters    Report
 	lastFailure Trouble // the last failure of any kind; zero after a success
 	trouble     Trouble // the last failure that may concern other messages too; zero once the gate is reset
+
+	run       Run  // of all nodes, as far as this one has learned it
+	isOwnFlaw bool // another node has succeeded between two of this node's failures
+}
+
+// recordSuccess ends the run of failures.
+func (h *health) recordSuccess(now time.Time) {
+	h.lastFailure = Trouble{}
+	h.isOwnFlaw = false
+	h.run.SentAt = now.UnixMilli()
+	clear(h.run.FailedAt)
+}
+
+// endedElsewhere reports whether another node's success has shown that the service works again.
+func (h *health) endedElsewhere(now time.Time) bool {
+	stillFails := h.isOwnFlaw && now.Sub(time.UnixMilli(h.lastFailure.At)) <= TroubleLasts
+
+	return h.lastFailure.At != 0 && h.run.SentAt > h.lastFailure.At && !stillFails
 }
 
 // recordFailure remembers a failure, so that the method report can return it. The argument o is the outcome as the Gate
 // returns it to the queue, which may differ from the channel's original outcome.
-func (h *health) recordFailure(now time.Time, kind failureKind, o Outcome) {
+func (h *health) recordFailure(now time.Time, userID string, kind failureKind, o Outcome) {
 	since := h.lastFailure.Since
 	gap := now.Sub(time.UnixMilli(h.lastFailure.At))
+
+	h.isOwnFlaw = gap <= TroubleLasts && (h.isOwnFlaw || h.run.SentAt > h.lastFailure.At)
+	h.run.addFailure(runKey(userID), now.UnixMilli())
+
 	if since == 0 || (gap > LongestGap && !h.trouble.Paused) {
 		since = now.UnixMilli()
 	}
@@ -70,16 +92,21 @@ func (h *health) count(now time.Time, o Outcome) {
 }
 
 // report returns the channel's state. It omits an incident whose last failure is older than ttl, unless ttl is 0. If
-// inLongRun is set, because messages to LongRun users in a row have failed, the incident is reported whatever its age.
+// inLongRun is set, because messages to LongRun users in a row have failed on this node, the incident is reported
+// whatever its age. So it is if they have failed on all nodes together.
 func (h *health) report(now time.Time, ttl time.Duration, inLongRun bool) Report {
 	r := h.counters
+	if h.endedElsewhere(now) {
+		r.Failing = false
+		return r
+	}
 
 	age := now.Sub(time.UnixMilli(h.trouble.At))
 	if ttl == 0 || age <= ttl {
 		r.Trouble = h.trouble
 	}
 
-	if inLongRun {
+	if inLongRun || (h.run.isLong() && h.lastFailure.At != 0) {
 		r.Trouble = r.Trouble.or(h.lastFailure)
 		r.Trouble.Run = true
 	}

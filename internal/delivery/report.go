@@ -12,8 +12,8 @@ import (
 	"herald/internal/redis/redisx"
 )
 
-// Report is what a Gate has seen on one node since the node's start. Each receiver counts. It is the source of
-// /health, the doctor's findings, the dashboard and the metrics.
+// Report is what a Gate has seen on one node since the node's start. Each receiver counts. Its verdict also takes the
+// other nodes into account (peers.go). It is the source of /health, the doctor's findings, the dashboard and the metrics.
 type Report struct {
 	Sent      uint64   `json:"sent"`
 	Failed    uint64   `json:"failed"`  // for good: rejected, the receiver is gone, or given up
@@ -26,6 +26,7 @@ type Report struct {
 	Apps     *Reports `json:"-"` // of a channel that has apps; a pointer keeps Report comparable
 
 	firstDue time.Time // of the channel's queue; zero if it is empty
+	gate     *Gate     // that has made the report
 }
 
 // NextProbe returns when a paused channel tries again, Unix ms. It is 0 for any other channel.

@@ -212,7 +212,10 @@ type dashboardRow struct {
 	Name    string
 	Waiting json.Number
 	Listed  int
-	Trouble struct{ Reply string }
+	Trouble struct {
+		Reply string
+		Run   bool
+	}
 }
 
 func (s *stage) dashboard() dashboardRow {
