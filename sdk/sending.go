@@ -23,6 +23,43 @@ type Sending struct {
 
 	// The sources with the most recipients in the last 24 hours, and in the last ten minutes.
 	Recent []RecentFlow `json:"recent"`
+
+	// Up to ten sums of several sources that have a spike or queued messages, spikes first.
+	Wide []WideFlow `json:"wide,omitzero"`
+}
+
+// WideFlow is the sum of several sources: one kind in all workspaces, or all kinds in one workspace.
+// It leaves out what you have discarded.
+type WideFlow struct {
+	// The workspace. It is nil with AllWorkspaces, and for notifications without one.
+	Workspace *string `json:"workspace"`
+
+	// The kind. It is nil with AllKinds, and for notifications without one.
+	Kind *string `json:"kind"`
+
+	// Whether this is the sum of one kind in all workspaces.
+	AllWorkspaces bool `json:"allWorkspaces,omitzero"`
+
+	// Whether this is the sum of all kinds in one workspace.
+	AllKinds bool `json:"allKinds,omitzero"`
+
+	// The number of recipients in the last 24 hours.
+	Count int `json:"count"`
+
+	// The volume over time, oldest period first.
+	Course []FlowSpan `json:"course"`
+
+	// The period that stands out most.
+	Burst FlowSpan `json:"burst"`
+
+	// Whether that period is a spike that doesn't come mostly from one source.
+	Surge bool `json:"surge,omitzero"`
+
+	// The number of queued messages on each channel.
+	Waiting map[string]int `json:"waiting"`
+
+	// When the oldest queued message was sent to Herald, in Unix milliseconds.
+	Since int64 `json:"since,omitzero"`
 }
 
 // RecentFlow is an estimate of how much email and how many push notifications one source has
@@ -76,7 +113,10 @@ type SendingQueue struct {
 	// How long the oldest message has been due, in milliseconds.
 	OldestAgeMs int64 `json:"oldestAgeMs"`
 
-	// The ten sources with the most waiting messages, largest first.
+	// How many of the waiting messages you have discarded, at least. They won't go out.
+	Discarded int `json:"discarded,omitzero"`
+
+	// The ten sources with the most waiting messages, largest first. Discarded ones come last.
 	Flows []Flow `json:"flows"`
 }
 

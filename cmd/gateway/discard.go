@@ -104,9 +104,23 @@ func periodText(selection sdk.DiscardSelection) string {
 
 const noMatch = `No listed source matches: compare the names with "gateway sending".`
 
+// wideFlowOf returns the sum of the sources that a selection covers, or the zero value if the gateway has not listed it.
+func wideFlowOf(selection sdk.DiscardSelection, all []sdk.WideFlow) sdk.WideFlow {
+	for _, wide := range all {
+		isAsWide := wide.AllWorkspaces == selection.AllWorkspaces && wide.AllKinds == selection.AllKinds
+		if isAsWide && covers(selection, sdk.Flow{Workspace: wide.Workspace, Kind: wide.Kind}) {
+			return wide
+		}
+	}
+
+	return sdk.WideFlow{}
+}
+
 // matchesText returns a sentence that estimates how many queued messages a discard covers. The estimate uses the
 // sources (pairs of workspace and kind) that the gateway lists in state.
 func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
+	wide := wideFlowOf(selection, state.Wide)
+
 	var counts []string
 	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {
 		count := 0
@@ -116,6 +130,7 @@ func matchesText(selection sdk.DiscardSelection, state sdk.Sending) string {
 			}
 		}
 
+		count = max(count, wide.Waiting[channel]) // which includes the sources that are not listed
 		if count > 0 {
 			counts = append(counts, fmt.Sprintf("%d (%s)", count, channel))
 		}

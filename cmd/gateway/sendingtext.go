@@ -35,6 +35,7 @@ func sendingText(state sdk.Sending) string {
 	}
 
 	writeRecent(&s, state.Recent, time.Now())
+	writeWideSpikes(&s, state.Wide)
 
 	for _, channel := range slices.Sorted(maps.Keys(state.Channels)) {
 		s.line("")
@@ -61,6 +62,26 @@ func writeRecent(s *screen, recent []sdk.RecentFlow, now time.Time) {
 			s.line("    A spike of %d since %s. If it is a flood:", source.Burst.Count, stamp(time.UnixMilli(source.Burst.From)))
 			s.line("    gateway sending discard %s %s --since %d", flagFor("workspace", source.Workspace), flagFor("kind", source.Kind), source.Burst.From)
 		}
+	}
+}
+
+func writeWideSpikes(s *screen, all []sdk.WideFlow) {
+	for _, wide := range all {
+		if !wide.Surge {
+			continue
+		}
+
+		name := labelText("kind", wide.Kind) + " in many workspaces"
+		flags := "--all-workspaces " + flagFor("kind", wide.Kind)
+
+		if wide.AllKinds {
+			name = "many kinds in " + labelText("workspace", wide.Workspace)
+			flags = flagFor("workspace", wide.Workspace) + " --all-kinds"
+		}
+
+		s.line("")
+		s.line("A spike of %d since %s, from %s. If it is a flood:", wide.Burst.Count, stamp(time.UnixMilli(wide.Burst.From)), name)
+		s.line("  gateway sending discard %s --since %d", flags, wide.Burst.From)
 	}
 }
 
@@ -111,8 +132,18 @@ func writeQueue(s *screen, channel string, queue sdk.SendingQueue) {
 
 	// The workspace and kind come last in each line, so that their varying width cannot shift the other columns.
 	digits := len(strconv.Itoa(queue.Waiting))
+	rest := queue.Waiting
+
 	for _, source := range queue.Flows {
 		s.line("  %s  %*d  %s", shareBar(source.Waiting, queue.Waiting), digits, source.Waiting, sourceText(source))
+		rest -= source.Waiting
+	}
+
+	if rest > 0 && len(queue.Flows) > 0 {
+		s.line("  %s  %*d  other sources, retries and resends", shareBar(rest, queue.Waiting), digits, rest)
+	}
+	if queue.Discarded > 0 {
+		s.line("  %d are discarded, so at most %d will go out.", queue.Discarded, max(0, queue.Waiting-queue.Discarded))
 	}
 }
 

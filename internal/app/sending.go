@@ -58,6 +58,10 @@ func sendingState(g *Gateway) module.Module {
 
 	g.members.Answer(sendingQuestion, func(ctx context.Context, _ []byte) ([]byte, error) {
 		_, err := g.sending.Refresh(ctx)
+		if g.sending.Paused() {
+			g.fallback.DropDiscardedDigests()
+		}
+
 		g.notify(func(m module.Module) func() { return m.Wake })
 		// Save this node's publish counts now, so that an operator's discard also sees the sources (a workspace and a
 		// kind) that have only just begun to publish.

@@ -18,10 +18,26 @@ const reviewPage = 1000
 // An item is removed if hasEnded reports true for it, or if it is older than longestLife. The Turn that hasEnded gets
 // is not claimed, so its Send fails with ErrNotNow.
 func (q *Queue) Review(ctx context.Context, hasEnded func(context.Context, *Turn) bool) error {
-	return errors.Join(q.review(ctx, MainPartition, hasEnded), q.review(ctx, ResendPartition, hasEnded))
+	_, mainErr := q.review(ctx, MainPartition, hasEnded)
+	_, resendErr := q.review(ctx, ResendPartition, hasEnded)
+
+	return errors.Join(mainErr, resendErr)
 }
 
-func (q *Queue) review(ctx context.Context, lane Partition, hasEnded func(context.Context, *Turn) bool) error {
+// ReviewAll is Review for all items of MainPartition.
+func (q *Queue) ReviewAll(ctx context.Context, hasEnded func(context.Context, *Turn) bool) error {
+	q.reviewedUpTo[MainPartition] = 0
+
+	for {
+		done, err := q.review(ctx, MainPartition, hasEnded)
+		if done || err != nil {
+			return err
+		}
+	}
+}
+
+// review looks at one page, and reports whether it was the last.
+func (q *Queue) review(ctx context.Context, lane Partition, hasEnded func(context.Context, *Turn) bool) (isLast bool, _ error) {
 	limited, cancel := context.WithTimeout(ctx, q.o.Budget)
 	defer cancel()
 
@@ -29,7 +45,7 @@ func (q *Queue) review(ctx context.Context, lane Partition, hasEnded func(contex
 
 	page, err := q.rdb.ZRangeWithScores(limited, q.itemsKey(lane), start, start+reviewPage-1).Result()
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	q.reviewedUpTo[lane] += reviewPage
@@ -44,7 +60,7 @@ func (q *Queue) review(ctx context.Context, lane Partition, hasEnded func(contex
 
 		err := q.settle(ctx, t, nil)
 		if err != nil {
-			return err
+			return false, err
 		}
 
 		q.reviewedUpTo[lane]--
@@ -55,7 +71,7 @@ func (q *Queue) review(ctx context.Context, lane Partition, hasEnded func(contex
 		q.reviewedUpTo[lane] = 0
 	}
 
-	return nil
+	return len(page) < reviewPage, nil
 }
 
 // Unclaimed reports whether the turn comes from Review. Another node may be sending its message.

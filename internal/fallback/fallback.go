@@ -178,7 +178,7 @@ func New(rdb redisx.Commands, d Deps, o Options) *Fallback {
 		configured[ch.Spec().Name] = ch
 	}
 	for _, s := range via.All() {
-		ch := &channel{Spec: s, here: configured[s.Name] != nil, oldest: new(atomic.Int64)}
+		ch := &channel{Spec: s, here: configured[s.Name] != nil, oldest: new(atomic.Int64), discards: make(chan struct{}, 1)}
 		handle := func(ctx context.Context, t *delivery.Turn) []delayed.Next { return f.handleTurn(ctx, *ch, t) }
 
 		ch.queue = delivery.NewQueue(rdb, s, configured[s.Name], handle, delivery.QueueOptions{

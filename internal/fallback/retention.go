@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"herald/internal/base/wakeup"
 	"herald/internal/delivery"
 	"herald/internal/delivery/digests"
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
 	"herald/internal/inbox/history"
-	"herald/internal/redis/redisx"
 )
 
 // A message fails if it was due, and is still unsent when the retention removes its notification. But soon after that,
@@ -30,10 +30,33 @@ func (f *Fallback) reviewQueue(ctx context.Context, ch *channel) {
 		return err == nil && mayEnd && len(f.handleTurn(ctx, *ch, t)) == 0
 	}
 
-	for ch.here && redisx.Sleep(ctx, min(max(f.sources.KeptFor()/16, time.Second), time.Minute)) {
-		if ch.queue.Len() > 0 {
-			_ = ch.queue.Review(ctx, hasEnded) // the queue itself logs failures of Redis
+	isEmptyDigest := func(ctx context.Context, t *delivery.Turn) bool {
+		w, isTimer := sendpolicy.ParseTimer(t.Entry)
+
+		return isTimer && f.newSummary(t.Entry, ch, w.ID).isEmpty(ctx) && len(f.handleTurn(ctx, *ch, t)) == 0
+	}
+
+	// The queue itself logs failures of Redis.
+	for ch.here && ctx.Err() == nil {
+		select {
+		case <-ch.discards:
+			_ = ch.queue.ReviewAll(ctx, isEmptyDigest)
+
+		case <-time.After(min(max(f.sources.KeptFor()/16, time.Second), time.Minute)):
+			if ch.queue.Len() > 0 {
+				_ = ch.queue.Review(ctx, hasEnded)
+			}
+
+		case <-ctx.Done():
 		}
+	}
+}
+
+// DropDiscardedDigests takes the digests out of the channels' queues that a new discard has left empty. A digest has no
+// single source, so the operator could not tell otherwise that it will not go out. It never blocks.
+func (f *Fallback) DropDiscardedDigests() {
+	for _, ch := range f.channels {
+		wakeup.Send(ch.discards)
 	}
 }
 
@@ -68,17 +91,7 @@ func (s *summary) review(ctx context.Context) (mayEnd bool, _ error) {
 		return false, err
 	}
 
-	s.state, err = s.f.windows.State(ctx, s.stored())
-	if err != nil {
-		return false, err
-	}
-
-	if s.state.Waiting != nil {
-		s.receivers = s.state.Waiting
-	}
-
-	err = s.gather(ctx, s.state.Groups)
-	if err != nil {
+	if err := s.gatherStored(ctx); err != nil {
 		return false, err
 	}
 
@@ -87,6 +100,25 @@ func (s *summary) review(ctx context.Context) (mayEnd bool, _ error) {
 	s.f.recordSkipped(ctx, unrecorded, s.receivers)
 
 	return len(s.items) == 0, err
+}
+
+// isEmpty reports whether none of the window's members is needed. It is false if Redis fails.
+func (s *summary) isEmpty(ctx context.Context) bool {
+	return s.gatherStored(ctx) == nil && len(s.items) == 0
+}
+
+// gatherStored reads the window, and judges its members.
+func (s *summary) gatherStored(ctx context.Context) (err error) {
+	s.state, err = s.f.windows.State(ctx, s.stored())
+	if err != nil {
+		return err
+	}
+
+	if s.state.Waiting != nil {
+		s.receivers = s.state.Waiting
+	}
+
+	return s.gather(ctx, s.state.Groups)
 }
 
 // failOutlived records a failure for each item of the verdicts whose message the retention has ended. It must run

@@ -24,6 +24,8 @@ type channel struct {
 	here   bool           // this node has configured it
 	oldest *atomic.Int64  // Survey.Oldest at the last check, a time.Duration
 	turn   *delivery.Turn // set in the copy that handles an item of the queue
+
+	discards chan struct{} // wakes reviewQueue after a discard; capacity 1
 }
 
 // inLine reports whether the channel gets a user's messages in order (delayed.Entry.Await). It must not depend on

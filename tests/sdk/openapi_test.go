@@ -159,6 +159,7 @@ func shapes() map[string]shape {
 		"StatsWorkspace":        of(sdk.StatsWorkspace{}, "", response("getKindStats", props, "workspaces", "items")),
 		"Sending":               of(sdk.Sending{}, "", response("getSending")),
 		"RecentFlow":            of(sdk.RecentFlow{}, "", schema("RecentFlow")),
+		"WideFlow":              of(sdk.WideFlow{}, "", schema("WideFlow")),
 		"FlowSpan":              of(sdk.FlowSpan{}, "", schema("FlowSpan")),
 		"SendingQueue":          of(sdk.SendingQueue{}, "", schema("SendingQueue")),
 		"Flow":                  of(sdk.Flow{}, "", schema("Flow")),

@@ -15,6 +15,7 @@ let requests = 0; // a response to an earlier one is dropped
 let mayResend = false;
 let partial = false; // older failures may have been dropped
 let resending = false;
+let held = ''; // says which channels are not sending, so that their messages are not listed yet
 let pollTimer = 0;
 
 /** @type {Failure[]} */
@@ -53,7 +54,7 @@ const is = (n) => (n === 1 ? 'is' : 'are');
 function summarize(matching) {
   const where = channel.value ? `for ${channelName(channel.value)}` : 'on all channels';
   if (!failures.length) {
-    verdict('ok', `No failures are recorded ${where}. Messages that are still being retried are not listed.`);
+    verdict(held ? 'wait' : 'ok', `${held}No failures are recorded ${where}. Messages that are still being retried are not listed.`);
     return;
   }
 
@@ -74,7 +75,8 @@ function summarize(matching) {
     partial && 'There may be more: Herald keeps only the newest 1,000 failures of each channel, and as many skipped emails.',
     matching < failures.length && `The filter matches ${matching.toLocaleString()}.`,
   ];
-  verdict(sent === failures.length && !partial ? 'ok' : 'none', sentences.filter(Boolean).join(' '));
+  const level = sent === failures.length && !partial ? 'ok' : 'none';
+  verdict(held ? 'wait' : level, held + sentences.filter(Boolean).join(' '));
 }
 
 function render() {
@@ -109,8 +111,22 @@ function clear() {
   $('list').hidden = true;
 }
 
+// heldText returns a sentence for each chosen channel on which messages wait because of a failure or a pause.
+async function heldText() {
+  /** @type {import('./channels.js').List} */
+  const { channels = [], sendingPaused } = await load('channels.json');
+
+  const sentences = channels.filter((c) => c.waiting && (!channel.value || c.name === channel.value)).map((c) => {
+    const waiting = `${channelName(c.name)} has ${plural(c.waiting ?? 0, 'waiting message')}`;
+    if (c.paused || c.failing) return `${waiting}, and its attempts fail. Last error: ${c.lastError?.text ?? 'not known'}. `;
+    return sendingPaused ? `${waiting}, and sending is paused. ` : '';
+  });
+
+  return sentences.join('');
+}
+
 /**
- * refresh reads the whole list and reports whether it could. While messages are queued it polls, with backoff.
+ * refresh reads the whole list and reports whether it could. While messages wait it polls, with backoff.
  * @param {number} [pollDelay] in milliseconds
  */
 async function refresh(pollDelay = 1000) {
@@ -131,6 +147,10 @@ async function refresh(pollDelay = 1000) {
       before = page.next;
     } while (before);
 
+    const text = await heldText();
+    if (request !== requests) return false;
+
+    held = text;
     failures = all;
     for (const f of failures) offer(f.channel);
     render();
@@ -139,7 +159,7 @@ async function refresh(pollDelay = 1000) {
     if (request === requests) verdict('bad', `The failures cannot be read: ${/** @type {LoadError} */ (error).message}`);
     return false;
   } finally {
-    if (request === requests && failures.some((f) => f.state === 'pending' || contested.has(JSON.stringify(f)))) {
+    if (request === requests && (held || failures.some((f) => f.state === 'pending' || contested.has(JSON.stringify(f))))) {
       pollTimer = window.setTimeout(refresh, pollDelay, Math.min(pollDelay * 1.5, 60_000));
     }
   }

@@ -4,9 +4,10 @@ import { burstText, charts, scalesOf } from './course.js';
 import { $, channelName, element, fill } from './format.js';
 
 /**
- * @typedef {{workspace: string | null, kind: string | null, digest?: boolean, discarded?: boolean, locked?: boolean}} Labels
- * @typedef {{name: string, waiting: number, oldestAgeMs: number, flows?: (Labels & {waiting: number, since?: number})[]}} Queue
+ * @typedef {{workspace: string | null, kind: string | null, allWorkspaces?: boolean, allKinds?: boolean, digest?: boolean, discarded?: boolean, locked?: boolean}} Labels
+ * @typedef {{name: string, waiting: number, oldestAgeMs: number, discarded?: number, flows?: (Labels & {waiting: number, since?: number})[]}} Queue
  * @typedef {Labels & import('./course.js').Recent} Recent
+ * @typedef {Recent & {waiting: Record<string, number>, since?: number}} Wide the sum of several flows
  * @typedef {Labels & {id: string, total: number, waiting: Map<string, number>, since?: number, recent?: Recent}} Flow waiting is by channel
  * @typedef {{flow: Flow, node: HTMLElement, head: HTMLElement, course: HTMLElement, bars: HTMLElement, button: HTMLButtonElement}} Row
  */
@@ -53,6 +54,32 @@ export function flowsOf(queues, recent = []) {
   return [...flows.values()].sort((a, b) => sizes(b).map((size, i) => size - sizes(a)[i]).find(Boolean) ?? a.id.localeCompare(b.id));
 }
 
+/** @param {Labels} flow */
+export const isWide = (flow) => Boolean(flow.allWorkspaces || flow.allKinds);
+
+/**
+ * withWide puts the sums of several flows first. A sum gets a row if it is a spike, or has queued messages that the other
+ * rows lack.
+ * @param {Flow[]} flows @param {Wide[]} sums @returns {Flow[]}
+ */
+export function withWide(flows, sums) {
+  const wide = sums.map((sum) => {
+    const { workspace, kind, allWorkspaces, allKinds, since } = sum;
+    const waiting = new Map(Object.entries(sum.waiting));
+    const total = [...waiting.values()].reduce((a, b) => a + b, 0);
+    const id = JSON.stringify([workspace, kind, allWorkspaces ? 'allWorkspaces' : 'allKinds']);
+    return { id, workspace, kind, allWorkspaces, allKinds, discarded: false, since, waiting, total, recent: sum.count ? sum : undefined };
+  });
+
+  /** @param {Flow} sum */
+  function isNeeded(sum) {
+    const parts = flows.filter((flow) => !flow.digest && !flow.discarded && (sum.allKinds ? flow.workspace === sum.workspace : flow.kind === sum.kind));
+    return sum.recent?.surge || sum.total > parts.reduce((listed, flow) => listed + flow.total, 0);
+  }
+
+  return [...wide.filter(isNeeded), ...flows];
+}
+
 /**
  * label quotes a name, so that no name looks like the absence of one.
  * @param {string} noun @param {string | null} name
@@ -63,8 +90,10 @@ function label(noun, name) {
 }
 
 /** @param {Labels} flow */
-export function flowName({ workspace, kind, digest }) {
-  return element('span', { className: 'flow' }, label('workspace', workspace), ', ', digest ? 'digests' : label('kind', kind));
+export function flowName({ workspace, kind, allWorkspaces, allKinds, digest }) {
+  const where = allWorkspaces ? 'all workspaces' : label('workspace', workspace);
+  const what = allKinds ? 'all kinds' : label('kind', kind);
+  return element('span', { className: 'flow' }, where, ', ', digest ? 'digests' : what);
 }
 
 /**
@@ -74,9 +103,11 @@ export function flowName({ workspace, kind, digest }) {
 function shortName(flow) {
   const name = element('span', { className: 'flow', title: flowName(flow).textContent });
   if (flow.digest) name.append('Digests');
+  else if (flow.allKinds) name.append('All kinds');
   else name.append(flow.kind === null ? 'No kind' : element('bdi', {}, flow.kind));
 
-  if (flow.workspace !== null) name.append(' · ', element('bdi', { className: 'workspace' }, flow.workspace));
+  if (flow.allWorkspaces) name.append(' in all workspaces');
+  else if (flow.workspace !== null) name.append(' · ', element('bdi', { className: 'workspace' }, flow.workspace));
   return name;
 }
 
@@ -118,10 +149,10 @@ const isHeld = () => isPointedAt || list.querySelector(':focus-visible') !== nul
 /**
  * showFlows updates the table. A row belongs to one flow for good. While the rows are held, none moves or goes, and new
  * ones are added below.
- * @param {Queue[]} queues @param {Recent[]} recent @param {(flow: Flow) => void} discard is called by a row's button
+ * @param {Queue[]} queues @param {Flow[]} all @param {(flow: Flow) => void} discard is called by a row's button
  */
-export function showFlows(queues, recent, discard) {
-  const flows = new Map(flowsOf(queues, recent).map((flow) => [flow.id, flow]));
+export function showFlows(queues, all, discard) {
+  const flows = new Map(all.map((flow) => [flow.id, flow]));
   const isInOrder = [...flows.keys()].join() === [...rows.keys()].join();
   if (!isInOrder && !isHeld()) {
     rows.clear();
@@ -136,7 +167,7 @@ export function showFlows(queues, recent, discard) {
     list.append(row.node);
   }
 
-  const scales = scalesOf(recent);
+  const scales = scalesOf(all.flatMap((flow) => flow.recent ?? []));
   const busy = queues.filter((queue) => queue.flows?.length);
   const largest = Math.max(1, ...[...flows.values()].flatMap((flow) => [...flow.waiting.values()]));
   for (const [id, row] of rows) {

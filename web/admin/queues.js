@@ -2,8 +2,8 @@
 // kinds, so they need a key.
 import { progress } from './confirm.js';
 import { burstText } from './course.js';
-import { flowName, flowsOf, showFlows } from './flows.js';
-import { $, channelName, channelOrder, span } from './format.js';
+import { flowName, flowsOf, showFlows, withWide } from './flows.js';
+import { $, channelName, channelOrder, plural, span } from './format.js';
 import { hasKey, may, onKey } from './key.js';
 import { load } from './load.js';
 import { report } from './nodes.js';
@@ -12,7 +12,8 @@ import { discard, offerResume, pause, resume, showInDialog } from './sending.js'
 /**
  * @typedef {import('./flows.js').Queue} Queue
  * @typedef {import('./flows.js').Recent} Recent
- * @typedef {{paused?: boolean, restored?: boolean, wentBack?: boolean, channelPaused?: boolean, notDue?: number, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], surging?: boolean, problem?: string}} Sending
+ * @typedef {import('./flows.js').Wide} Wide
+ * @typedef {{paused?: boolean, restored?: boolean, wentBack?: boolean, channelPaused?: boolean, notDue?: number, channels?: Record<string, Omit<Queue, 'name'>>, recent?: Recent[], wide?: Wide[], surging?: boolean, problem?: string}} Sending
  */
 
 const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
@@ -23,6 +24,8 @@ let withoutFlows;
 let queues = [];
 /** @type {Recent[]} */
 let recent = [];
+/** @type {Wide[]} */
+let wide = [];
 let paused = false; // as last known
 let requests = 0;
 let shownRequest = 0;
@@ -47,26 +50,35 @@ function notDueText(count) {
   return count === 1 ? '1 fallback or digest is not due yet.' : `About ${count.toLocaleString()} fallbacks and digests are not due yet.`;
 }
 
+// unlistedNote says how many queued messages no row has.
+function unlistedNote() {
+  const listed = queues.filter((queue) => queue.flows?.length);
+  const rest = listed.reduce((sum, { waiting, flows = [] }) => sum + flows.reduce((left, flow) => left - flow.waiting, waiting), 0);
+  if (rest <= 0) return '';
+
+  return `Only each queue’s ten largest sources have their own row. Smaller or discarded sources, retries and resends have ${plural(rest, 'more queued message')}. `;
+}
+
 /** @param {string} [problem] */
 function note(problem) {
   if (problem) return maySeeFlows() ? `The sources of messages cannot be read: ${problem}.${queues.length ? ' What is shown may be old.' : ''}` : '';
-  if (recent.length) return 'A source is one kind in one workspace. The charts count each notification that has a fallback at the time when your backend sent it, even if its messages have not gone out yet.';
+  if (recent.length) return unlistedNote() + 'A source is one kind in one workspace. The charts count each notification that has a fallback at the time when your backend sent it, even if its messages have not gone out yet.';
   if (!queues.some((queue) => queue.waiting) && !withoutFlows?.surging) return '';
   if (!maySeeFlows()) return 'To see whose messages these are, and to discard a flood, enter your key at the top of the page.';
   if (!flowsOf(queues).length) return 'These are retries, resends, webhook events that wait for your endpoint, or messages that an older release has queued, which are not listed by source.';
-  return 'Each queue’s ten largest sources. A source is one kind in one workspace, and the sources in a queue take turns.';
+  return unlistedNote() + 'A source is one kind in one workspace, and the sources in a queue take turns.';
 }
 
 function surges() {
   if (!maySeeFlows() && withoutFlows?.surging) return [['A possible flood:', 'one source has far more recipients than usual. Enter your key to see it below.', 'warn']];
 
-  return recent.filter((flow) => flow.surge).map((flow) =>
+  return [...wide, ...recent].filter((flow) => flow.surge).map((flow) =>
     ['A possible flood:', `${flowName(flow).textContent} has ${burstText(flow.burst)}. If that is a mistake, discard it below.`, 'warn']);
 }
 
 /** cause names the flow that fills the queues, before any advice to send faster. */
 function cause() {
-  const [first] = flowsOf(queues).filter((flow) => !flow.discarded && !flow.digest);
+  const [first] = withWide(flowsOf(queues), wide).filter((flow) => !flow.discarded && !flow.digest);
   const waiting = queues.reduce((sum, queue) => sum + queue.waiting, 0);
 
   if (!$('rates').textContent) return '';
@@ -88,19 +100,22 @@ function problems() {
  * show keeps what could not be read, because a gateway may be slow just when there is a flood to discard.
  * @param {Sending} sending
  */
-function show({ paused: isPaused = paused, notDue, channels, recent: counted = [], problem }) {
+function show({ paused: isPaused = paused, notDue, channels, recent: counted = [], wide: sums = [], problem }) {
   if (isPaused !== paused && !isBusy()) progress('none', ''); // somebody else has acted, so the last result is outdated
   paused = isPaused;
   if (channels) queues = Object.entries(channels).map(([name, queue]) => ({ name, ...queue })).filter(isInUse);
   if (!problem) recent = counted;
+  if (!problem) wide = sums;
   queues.sort((a, b) => channelOrder(a.name, b.name));
 
   $('pause').toggleAttribute('disabled', paused);
   $('resume').hidden = !paused && !withoutFlows?.channelPaused; // resuming also makes a paused channel probe
   $('not-due').textContent = notDueText(notDue ?? withoutFlows?.notDue);
   $('backlog-cause').textContent = cause();
-  showFlows(queues, recent, (flow) => act(() => discardAndOfferResume(flow)));
-  showInDialog(flowsOf(queues, recent));
+
+  const flows = withWide(flowsOf(queues, recent), wide);
+  showFlows(queues, flows, (flow) => act(() => discardAndOfferResume(flow)));
+  showInDialog(flows, queues);
   $('queues-note').textContent = note(problem);
   report('queues', problems());
 }

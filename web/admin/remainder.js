@@ -47,3 +47,20 @@ export function remainder(flow, planned) {
   const unqueued = countOutside(course, 0, periods) - Math.min(kept, Math.max(0, ...waiting.values()));
   return { waiting, total, unqueued };
 }
+
+/**
+ * remainderOfQueues returns how many queued messages will still go out at most, from all sources together.
+ * @param {import('./flows.js').Queue[]} queues @param {Flow[]} flows without the sums of several
+ */
+export function remainderOfQueues(queues, flows) {
+  const waiting = new Map(queues.map((queue) => [queue.name, queue.waiting - (queue.discarded ?? 0)]));
+
+  // The gateway counts only the sources that are discarded as a whole.
+  for (const flow of flows.filter(({ discarded }) => !discarded)) {
+    const left = remainder(flow).waiting;
+    for (const [channel, queued] of flow.waiting) waiting.set(channel, (waiting.get(channel) ?? 0) - queued + (left.get(channel) ?? 0));
+  }
+
+  const busy = [...waiting].filter(([, n]) => n > 0);
+  return { waiting: new Map(busy), total: busy.reduce((sum, [, n]) => sum + n, 0) };
+}

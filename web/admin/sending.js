@@ -2,10 +2,10 @@
 import { confirm, dismiss, progress } from './confirm.js';
 import { countBetween } from './course.js';
 import { spanChooser } from './discard-span.js';
-import { flowName } from './flows.js';
+import { flowName, isWide } from './flows.js';
 import { $, channelName, element, fill, plural } from './format.js';
 import { load } from './load.js';
-import { remainder } from './remainder.js';
+import { remainder, remainderOfQueues } from './remainder.js';
 
 /** @typedef {import('./flows.js').Flow} Flow */
 
@@ -13,15 +13,18 @@ const namedFlows = 5; // in the question whether to resume
 
 /** @type {Flow[]} as last read */
 let flows = [];
+/** @type {import('./flows.js').Queue[]} as last read */
+let queues = [];
 /** @type {(() => void) | undefined} updates the open dialog */
 let redraw;
 
 /**
  * showInDialog keeps the open dialog current, because the flood may go on, and another operator may act.
- * @param {Flow[]} latest
+ * @param {Flow[]} latestFlows @param {typeof queues} latestQueues
  */
-export function showInDialog(latest) {
-  flows = latest;
+export function showInDialog(latestFlows, latestQueues) {
+  flows = latestFlows;
+  queues = latestQueues;
   redraw?.();
 }
 
@@ -77,11 +80,14 @@ export async function resume(outcome) {
   else progress('ok', `${outcome}.`);
 }
 
-/** @param {ReturnType<typeof remainder>} left */
-function remainderText(left) {
+/** @param {Flow} flow */
+const thisSource = (flow) => (isWide(flow) ? 'these sources' : 'this source');
+
+/** @param {Flow} flow @param {ReturnType<typeof remainder>} left */
+function remainderText(flow, left) {
   const queued = left.total
-    ? `About ${plural(left.total, 'queued message')} from this source will still go out (${counts(left)}).`
-    : 'No queued message from this source will go out.';
+    ? `About ${plural(left.total, 'queued message')} from ${thisSource(flow)} will still go out (${counts(left)}).`
+    : `No queued message from ${thisSource(flow)} will go out.`;
   const unqueued = ` Up to ${plural(left.unqueued, 'other message')} from the last 24 hours will go out if not yet due, in a digest or waiting for a retry.`;
 
   return [element('b', {}, queued), left.unqueued ? unqueued : ''];
@@ -89,7 +95,7 @@ function remainderText(left) {
 
 /** @param {Flow} flow @param {number} since @param {number} before */
 function discardQuestion(flow, since, before) {
-  if (!since) return 'Discard all messages from this source?';
+  if (!since) return `Discard all messages from ${thisSource(flow)}?`;
 
   const isCounted = flow.recent && (flow.since ?? Infinity) >= flow.recent.course[0].from;
   const published = Math.round(countBetween(flow.recent?.course ?? [], since, before));
@@ -103,6 +109,7 @@ function discardPlan(flow) {
   return [
     paragraph('The unsent emails, push notifications, webhook fallbacks and messages on custom channels from that time will not go out, including those that are not due yet or wait in digests. You cannot undo that, but support can resend a user’s emails.'),
     ...(flow.locked ? [paragraph(locked)] : []),
+    ...(flow.allKinds ? [paragraph('Locked email, which users cannot turn off, still goes out. To discard it, use its kind’s own row.')] : []),
     paragraph('Inbox items and other webhook events stay, and other sources are not affected.'),
     paragraph('What is published from now on, or is scheduled for later, still goes out. If your backend is in a loop, stop that first.'),
   ];
@@ -123,14 +130,16 @@ export async function discard(flow) {
 
     $('question').textContent = discardQuestion(latest, since, before);
     fill(target, flowName(flow), element('br'), latest.total ? `Queued: ${counts(latest)}` : '');
-    fill(left, ...remainderText(remainder(latest, { from: since, to: before - 1 })));
+    fill(left, ...remainderText(flow, remainder(latest, { from: since, to: before - 1 })));
   }
   node.oninput = draw;
 
   const agreed = await confirmLive(draw, '', 'Discard', [target, node, left, ...discardPlan(flow)], { irreversible: true });
   if (!agreed) return false;
 
-  const response = await post('discard', { workspace: flow.workspace, kind: flow.kind, ...span() });
+  const where = flow.allWorkspaces ? { allWorkspaces: true } : { workspace: flow.workspace };
+  const what = flow.allKinds ? { allKinds: true } : { kind: flow.kind };
+  const response = await post('discard', { ...where, ...what, ...span() });
   if (!response) return false;
 
   progress('ok', `${discarded(flow)} Those messages will not be sent.`);
@@ -148,6 +157,7 @@ export async function offerResume(flow, isPaused) {
   progress('wait', `${discarded(flow)} Sending is still paused for everybody, so resume it when you are done.`);
 
   const left = element('p', { id: 'remainder' });
+  const inAll = element('p', { id: 'remainder-in-all' });
   const largest = element('div');
 
   function draw() {
@@ -160,8 +170,11 @@ export async function offerResume(flow, isPaused) {
     const named = others.filter(({ total }) => total).sort((a, b) => b.total - a.total).slice(0, namedFlows);
     const list = element('ul', { tabIndex: 0 }, ...named.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`)));
 
+    const all = remainderOfQueues(queues, flows.filter((other) => !isWide(other)));
+    fill(inAll, element('b', {}, all.total ? `In all, up to ${plural(all.total, 'queued message')} will go out (${counts(all)}).` : 'No other queued message will go out.'));
+
     const own = remainder(current(flow));
-    fill(left, ...(own.total ? [flowName(flow), element('br')] : []), ...remainderText(own));
+    fill(left, ...(own.total ? [flowName(flow), element('br')] : []), ...remainderText(flow, own));
     if (list.textContent !== largest.lastChild?.textContent) { // otherwise the list would lose the focus at each poll
       fill(largest, ...(named.length ? [paragraph('The largest other sources that will then go out:'), list] : []));
     }
@@ -170,6 +183,7 @@ export async function offerResume(flow, isPaused) {
   const agreed = await confirmLive(draw, 'Discarded. Resume sending now?', 'Resume sending', [
     paragraph('Sending is still paused, so no email, push notification, webhook fallback or message on a custom channel goes out until you resume.'),
     left,
+    inAll,
     largest,
   ], { refusal: 'Stay paused' });
 

@@ -41,6 +41,9 @@ func (c History) Since(at int64) int64 {
 	return int64(math.Ceil(sum))
 }
 
+// Plus returns the sum of two histories, and changes neither.
+func (c History) Plus(other History) History { return slices.Concat(c, other).compacted() }
+
 // compacted merges spans until at most maxSpans remain and none overlap. It overwrites c.
 func (c History) compacted() History {
 	slices.SortFunc(c, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
@@ -231,6 +234,14 @@ const (
 	// A burst longer than maxSpikeLength counts as the source's usual traffic, such as that of office hours.
 	maxSpikeLength = 4 * time.Hour
 )
+
+// Spike returns the latest rise within the history's burst, and reports whether either is a spike.
+func (c History) Spike(now int64) (rise Span, isSpike bool) {
+	burst := c.Burst(now)
+	rise = c.LatestRise(burst, now)
+
+	return rise, c.IsSpike(burst, now) || c.IsSpike(rise, now)
+}
 
 // IsSpike reports whether a burst of this history counts as a spike.
 func (c History) IsSpike(burst Span, now int64) bool {

@@ -22,6 +22,10 @@ const Kept = 24 * time.Hour
 // Source identifies the notifications of one workspace and kind. Either field is "" for notifications that lack it.
 type Source struct{ Workspace, Kind string }
 
+// OtherWorkspaces is the workspace of the source that adds up a kind's sources which are too small to be kept. No real
+// workspace's ID has a tab.
+const OtherWorkspaces = "\tother workspaces"
+
 // Labels returns the labels that all of the source's notifications have.
 func (f Source) Labels() notify.Labels { return notify.Labels{Workspace: f.Workspace, Kind: f.Kind} }
 
@@ -31,7 +35,7 @@ type Counts map[Source]History
 // add merges other into c, without modifying other.
 func (c Counts) add(other Counts) {
 	for source, history := range other {
-		c[source] = slices.Concat(c[source], history).compacted()
+		c[source] = c[source].Plus(history)
 	}
 }
 
@@ -60,13 +64,28 @@ func (c Counts) Largest(now int64, n int, periods ...time.Duration) (result []So
 	return result
 }
 
-// pruned keeps only the 32 sources with the most recipients in each of three periods: the last day, the last ten
+// pruned is like trimmed, but first adds the sources that do not fit to their kinds' OtherWorkspaces. If that makes
+// further small sources drop out, their counts are lost.
+func (c Counts) pruned(now int64) Counts {
+	kept := c.trimmed(now)
+
+	for source, history := range c {
+		if kept[source] == nil {
+			others := Source{Workspace: OtherWorkspaces, Kind: source.Kind}
+			kept[others] = kept[others].Plus(history)
+		}
+	}
+
+	return kept.trimmed(now)
+}
+
+// trimmed keeps only the 32 sources with the most recipients in each of three periods: the last day, the last ten
 // minutes, and the last two save intervals. It also drops spans that are older than Kept. The shortest period protects
 // new sources, which would otherwise be dropped before their counts could catch up with those of older sources.
-func (c Counts) pruned(now int64) Counts {
+func (c Counts) trimmed(now int64) Counts {
 	kept := Counts{}
 	for _, source := range c.Largest(now, 32, Kept, 10*time.Minute, 2*saveInterval) {
-		kept[source] = slices.DeleteFunc(c[source], func(s Span) bool { return s.To < now-Kept.Milliseconds() })
+		kept[source] = slices.DeleteFunc(slices.Clone(c[source]), func(s Span) bool { return s.To < now-Kept.Milliseconds() })
 	}
 
 	return kept

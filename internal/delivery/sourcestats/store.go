@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -94,10 +95,10 @@ func (s store) add(ctx context.Context, counts Counts) (all Counts, now int64, _
 				args = append(args, source.field(), "")
 			}
 		}
-		for source := range counts {
-			if all[source] != nil {
-				history, _ := json.Marshal(all[source]) // numbers always encode
-				args = append(args, source.field(), history)
+		for source, history := range all {
+			if !slices.Equal(history, stored.counts[source]) {
+				text, _ := json.Marshal(history) // numbers always encode
+				args = append(args, source.field(), text)
 			}
 		}
 

@@ -27,13 +27,57 @@ type recentView struct {
 	source sourcestats.Source
 }
 
+// undiscarded returns the parts of the last day's histories that no discard covers.
+func (d SendingDeps) undiscarded(all sourcestats.Counts, now int64) sourcestats.Counts {
+	left := sourcestats.Counts{}
+
+	for source, history := range all {
+		isOver := func(s sourcestats.Span) bool {
+			return s.To < now-sourcestats.Kept.Milliseconds() || d.isDiscarded(source, s)
+		}
+
+		if spans := slices.DeleteFunc(slices.Clone(history), isOver); len(spans) > 0 {
+			left[source] = spans
+		}
+	}
+
+	return left
+}
+
+func (d SendingDeps) isDiscarded(source sourcestats.Source, s sourcestats.Span) bool {
+	state := d.Store.Cached()
+	locked := d.Catalogue().Locks(source.Kind, recipients.Email)
+
+	return state.Discards(source.Labels(), (s.From+s.To)/2, locked) && state.Discards(source.Labels(), s.To, locked)
+}
+
+// recentSources returns the largest sources. Those that are wholly discarded get only the places that are left.
+func recentSources(all, left sourcestats.Counts, now int64) (sources []sourcestats.Source) {
+	for _, counts := range []sourcestats.Counts{left, all} {
+		counts = maps.Clone(counts)
+		maps.DeleteFunc(counts, func(s sourcestats.Source, _ sourcestats.History) bool {
+			return s.Workspace == sourcestats.OtherWorkspaces
+		})
+
+		for _, source := range counts.Largest(now, shownSources, sourcestats.Kept, 10*time.Minute) {
+			hasRoom := left[source] != nil || len(sources) < shownSources
+			if hasRoom && len(sources) < 2*shownSources && !slices.Contains(sources, source) {
+				sources = append(sources, source)
+			}
+		}
+	}
+
+	return sources
+}
+
 func (d SendingDeps) recent(all sourcestats.Counts, now int64) []recentView {
 	state := d.Store.Cached()
 	dayBegan := now - sourcestats.Kept.Milliseconds()
+	left := d.undiscarded(all, now)
 	views := []recentView{}
 
-	for _, source := range all.Largest(now, shownSources, sourcestats.Kept, 10*time.Minute) {
-		history := slices.DeleteFunc(all[source], func(s sourcestats.Span) bool { return s.To < dayBegan })
+	for _, source := range recentSources(all, left, now) {
+		history := slices.DeleteFunc(slices.Clone(all[source]), func(s sourcestats.Span) bool { return s.To < dayBegan })
 
 		view := recentView{Workspace: orNull(source.Workspace), Kind: orNull(source.Kind), Count: history.Since(dayBegan), History: history, source: source}
 		view.Locked = d.Catalogue().Locks(source.Kind, recipients.Email)
@@ -46,20 +90,13 @@ func (d SendingDeps) recent(all sourcestats.Counts, now int64) []recentView {
 		}
 		slices.SortFunc(view.Discards, func(a, b sourcestats.Span) int { return cmp.Compare(a.From, b.From) })
 
-		isDiscarded := func(s sourcestats.Span) bool {
-			return state.Discards(source.Labels(), (s.From+s.To)/2, view.Locked) && state.Discards(source.Labels(), s.To, view.Locked)
-		}
-
 		// Look for a spike only in the time spans that no discard covers, so that a discarded flood does not hide the
 		// next flood.
-		left := slices.DeleteFunc(slices.Clone(history), isDiscarded)
-		burst := left.Burst(now)
-		view.Burst = left.LatestRise(burst, now)
-		view.Spike = left.IsSpike(burst, now) || left.IsSpike(view.Burst, now)
+		view.Burst, view.Spike = left[source].Spike(now)
 
 		if !view.Spike {
 			view.Burst = history.LatestRise(history.Latest().Burst(now), now)
-			view.Discarded = isDiscarded(view.Burst)
+			view.Discarded = d.isDiscarded(source, view.Burst)
 		}
 
 		views = append(views, view)
@@ -70,35 +107,46 @@ func (d SendingDeps) recent(all sourcestats.Counts, now int64) []recentView {
 	return views
 }
 
-// HasSpike reports whether any source (a workspace and a kind) has far more recipients than usual. It is false if Redis
-// fails.
+// spikes returns the burst of each source, kind or workspace that has far more recipients than usual.
+func (d SendingDeps) spikes(all sourcestats.Counts, now int64) map[sendcontrol.Selector]sourcestats.Span {
+	spikes := map[sendcontrol.Selector]sourcestats.Span{}
+
+	for _, v := range d.recent(all, now) {
+		if v.Spike {
+			spikes[sendcontrol.Selector{Workspace: v.source.Workspace, Kind: v.source.Kind}] = v.Burst
+		}
+	}
+
+	for _, v := range (wideViews{}).largest(d.undiscarded(all, now), now) {
+		spikes[v.selector] = v.Burst
+	}
+
+	return spikes
+}
+
+// HasSpike reports whether any source, kind or workspace has far more recipients than usual. It is false if Redis fails.
 func (d SendingDeps) HasSpike(ctx context.Context) bool {
 	all, now, _ := d.Sources.Read(ctx)
 
-	return slices.ContainsFunc(d.recent(all, now), func(v recentView) bool { return v.Spike })
+	return len(d.spikes(all, now)) > 0
 }
 
 // watchSources periodically saves this node's recipient counts for each source (a workspace and a kind) to Redis, until
 // ctx ends. It logs each spike in the counts once.
 func (d SendingDeps) watchSources(ctx context.Context) {
-	var logged map[sourcestats.Source]sourcestats.Span
+	var logged map[sendcontrol.Selector]sourcestats.Span
 
 	d.Sources.Run(ctx, func(all sourcestats.Counts, now int64) {
-		spiking := map[sourcestats.Source]sourcestats.Span{}
+		spikes := d.spikes(all, now)
 
-		for _, v := range d.recent(all, now) {
-			if !v.Spike {
-				continue
-			}
-
-			spiking[v.source] = v.Burst
-			if v.Burst.From > logged[v.source].To {
+		for s, burst := range spikes {
+			if burst.From > logged[s].To {
 				d.Log.Warn("a source has far more recipients than usual; if that is a flood, discard it on the dashboard or with gateway sending",
-					"workspace", v.source.Workspace, "kind", v.source.Kind, "recipients", v.Burst.Count, "since", v.Burst.From)
+					"workspace", s.Workspace, "kind", s.Kind, "selection", s.Describe(), "recipients", burst.Count, "since", burst.From)
 			}
 		}
 
-		logged = spiking
+		logged = spikes
 	})
 }
 

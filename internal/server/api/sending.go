@@ -113,6 +113,7 @@ const shownSources = 10
 type queueView struct {
 	Waiting     int64        `json:"waiting"`
 	OldestAgeMs int64        `json:"oldestAgeMs"`
+	Discarded   int64        `json:"discarded,omitempty"`
 	Sources     []sourceView `json:"flows"`
 }
 
@@ -140,6 +141,8 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 	}
 
 	channels := map[string]queueView{}
+	wide := wideViews{}
+
 	for _, channel := range via.All() {
 		survey, err := d.Fallback.Survey(r.Context(), channel.Name)
 		if err != nil {
@@ -156,12 +159,7 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 			survey.Waiting += events
 		}
 
-		view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Sources: []sourceView{}}
-		for _, source := range survey.Flows[:min(len(survey.Flows), shownSources)] {
-			view.Sources = append(view.Sources, d.viewOf(r.Context(), source, channel.Name, state))
-		}
-
-		channels[channel.Name] = view
+		channels[channel.Name] = d.queueViewOf(r.Context(), survey, channel.Name, wide)
 	}
 
 	all, now, err := d.Sources.Read(r.Context())
@@ -170,6 +168,8 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 	}
 
 	response := map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}
+	response["wide"] = wide.largest(d.undiscarded(all, now), now)
+
 	if state.Paused {
 		response["detail"] = PauseDetail(state)
 	}
@@ -177,13 +177,46 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 	return response, nil
 }
 
-func (d SendingDeps) viewOf(ctx context.Context, source fallback.FlowSurvey, channel string, state *sendcontrol.State) sourceView {
+// queueViewOf lists a queue's largest sources, and adds all that are not discarded to wide. The discarded sources get
+// only the places that are left.
+func (d SendingDeps) queueViewOf(ctx context.Context, survey fallback.Survey, channel string, wide wideViews) queueView {
+	view := queueView{Waiting: survey.Waiting, OldestAgeMs: survey.Oldest.Milliseconds(), Sources: []sourceView{}}
+	var discarded []sourceView
+
+	for _, source := range survey.Flows {
+		one := d.viewOf(ctx, source, channel, len(view.Sources) < shownSources)
+		if one.Discarded {
+			view.Discarded += source.Waiting
+			discarded = append(discarded, one)
+
+			continue
+		}
+
+		view.Sources = append(view.Sources, one)
+		if !source.Digest {
+			wide.addQueued(sourcestats.Source{Workspace: source.Workspace, Kind: source.Kind}, channel, one)
+		}
+	}
+
+	view.Sources = append(view.Sources, discarded...)
+	view.Sources = view.Sources[:min(len(view.Sources), shownSources)]
+
+	return view
+}
+
+// viewOf describes a source. Unless it may be listed, it saves the read for the exact time of its oldest message.
+func (d SendingDeps) viewOf(ctx context.Context, source fallback.FlowSurvey, channel string, mayBeListed bool) sourceView {
 	view := sourceView{Workspace: orNull(source.Workspace), Kind: orNull(source.Kind), Waiting: source.Waiting, Digest: source.Digest}
 	if source.Digest {
 		return view
 	}
 
-	view.Since = d.Fallback.Since(ctx, source).UnixMilli()
+	view.Since = source.Oldest.UnixMilli()
+	if mayBeListed {
+		view.Since = d.Fallback.Since(ctx, source).UnixMilli()
+	}
+
+	state := d.Store.Cached()
 	view.Locked = channel == recipients.Email && d.Catalogue().Locks(source.Kind, channel)
 
 	labels := notify.Labels{Workspace: source.Workspace, Kind: source.Kind}

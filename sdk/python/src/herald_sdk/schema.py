@@ -1280,15 +1280,51 @@ class RecentFlow(_RecentFlow, total=False):
     """Whether the kind's email is locked. To discard locked email, you must name its kind."""
 
 
-class SendingQueue(TypedDict):
-    """The queue of one channel."""
+class _WideFlow(TypedDict):
+    workspace: Optional[str]
+    """The workspace. It is `None` with `allWorkspaces`, and for notifications without one."""
+    kind: Optional[str]
+    """The kind. It is `None` with `allKinds`, and for notifications without one."""
+    count: int
+    """The number of recipients in the last 24 hours."""
+    course: list[FlowSpan]
+    """The volume over time, oldest period first."""
+    burst: FlowSpan
+    """The period that stands out most."""
+    waiting: dict[str, int]
+    """The number of queued messages on each channel."""
 
+
+class WideFlow(_WideFlow, total=False):
+    """The sum of several sources: one kind in all workspaces, or all kinds in one workspace.
+
+    It leaves out what you have discarded.
+    """
+
+    allWorkspaces: bool
+    """Whether this is the sum of one kind in all workspaces."""
+    allKinds: bool
+    """Whether this is the sum of all kinds in one workspace."""
+    surge: bool
+    """Whether that period is a spike that doesn't come mostly from one source."""
+    since: int
+    """When the oldest queued message was sent to Herald, in Unix milliseconds."""
+
+
+class _SendingQueue(TypedDict):
     waiting: int
     """The number of waiting messages, including retries and resends."""
     oldestAgeMs: int
     """How long the oldest message has been due, in milliseconds."""
     flows: list[Flow]
-    """The ten sources with the most waiting messages, largest first."""
+    """The ten sources with the most waiting messages, largest first. Discarded ones come last."""
+
+
+class SendingQueue(_SendingQueue, total=False):
+    """The queue of one channel."""
+
+    discarded: int
+    """How many of the waiting messages you have discarded, at least. They won't go out."""
 
 
 class _Sending(TypedDict):
@@ -1307,6 +1343,8 @@ class _Sending(TypedDict):
 class Sending(_Sending, total=False):
     """The state of outgoing email and push notifications, across all nodes."""
 
+    wide: list[WideFlow]
+    """Up to ten sums of several sources that have a spike or queued messages, spikes first."""
     detail: str
     """Why sending is paused, and how to resume it. It is present only during a pause."""
 
