@@ -1,8 +1,10 @@
 package pubsub
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -154,6 +156,7 @@ func diagnose(err error, clustered bool) *Trouble {
 		return &Trouble{Cause: "Redis has reached its client limit (maxclients)", silent: true}
 	case strings.Contains(text, "WRONGPASS"):
 		return &Trouble{Cause: "Redis rejects the user or the password of REDIS_URL", silent: true}
+	case errors.Is(err, redisx.ErrSilent), errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
 	case errors.Is(err, redisx.ErrRefused) || errors.Is(err, system.ErrConnectionRefused):
 		return &Trouble{Cause: "Redis refuses connections", silent: true, logged: true}
 	}

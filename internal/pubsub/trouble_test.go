@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"io"
 	"log/slog"
+	"net"
 	"strings"
 	"testing"
 	"time"
+
+	"herald/internal/redis/redisx"
 )
 
 func TestACanaryWithoutAReplyDoesNotEndATrouble(t *testing.T) {
@@ -31,5 +34,32 @@ func TestACanaryWithoutAReplyDoesNotEndATrouble(t *testing.T) {
 	}
 	if strings.Count(log.String(), "cannot serve") != 1 || strings.Count(log.String(), "can serve this node again") != 1 {
 		t.Errorf("the beginning and the end are not logged once each:\n%s", &log)
+	}
+}
+
+func TestARedisThatHangsIsNotSaidToRefuseConnections(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+
+	dial := new(redisx.Dials).Dialer(new(net.Dialer).DialContext)
+
+	// The client gives up on each connection, until the next dial has to wait.
+	for {
+		var conn net.Conn
+
+		conn, err = dial(t.Context(), "tcp", listener.Addr().String())
+		if err != nil {
+			break
+		}
+
+		_, _ = io.WriteString(conn, "PING\r\n")
+		_ = conn.Close()
+	}
+
+	if cause := diagnose(err, false).Cause; cause != "Redis does not respond" {
+		t.Errorf("the cause of %q is %q", err, cause)
 	}
 }

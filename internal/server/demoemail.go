@@ -32,16 +32,28 @@ type emailPreviewPage struct {
 
 // demoEmail previews the email that Herald would send for pasted HTML. It stores and sends nothing.
 func (s *Server) demoEmail(c *fiber.Ctx) error {
-	source, comment := web.EmailPreview()
-
-	var page emailPreviewPage
-	page.Given = email.Content{HTML: comment, FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}
+	_, comment := web.EmailPreview()
+	given := email.Content{HTML: comment, FromName: "Bo", Subject: "[shop] Login fails on Safari (#17)"}
 
 	if c.Method() == fiber.MethodPost {
-		page.Given.HTML = dataurl.Empty(strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n"))
-		page.Given.FromName = c.FormValue("fromName")
-		page.Given.Subject = c.FormValue("subject")
+		given.HTML = dataurl.Empty(strings.ReplaceAll(c.FormValue("html"), "\r\n", "\n"))
+		given.FromName = c.FormValue("fromName")
+		given.Subject = c.FormValue("subject")
 	}
+
+	return s.showEmailPreview(c, emailPreviewPage{Given: given})
+}
+
+// rejectEmailPreview responds to a form that is too large to be read.
+func (s *Server) rejectEmailPreview(c *fiber.Ctx) error {
+	const warning = "Your HTML is larger than the 1 MiB that this page takes, which often comes from pasted images. " +
+		"Use your browser's Back button to get it back, and shorten it."
+
+	return s.showEmailPreview(c.Status(fiber.StatusRequestEntityTooLarge), emailPreviewPage{Warnings: []string{warning}})
+}
+
+func (s *Server) showEmailPreview(c *fiber.Ctx, page emailPreviewPage) error {
+	source, _ := web.EmailPreview()
 
 	frame := fmt.Sprintf(`{"ts":%d,"emailId":"pasted","message":%s}`, time.Now().UnixMilli(), demoComment)
 	m := delivery.Message{UserID: "preview"}
@@ -52,7 +64,7 @@ func (s *Server) demoEmail(c *fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	page.Warnings = email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), page.Mail.AppURL)
+	page.Warnings = append(page.Warnings, email.BodyWarnings(page.Given.HTML, "", []byte(demoComment), page.Mail.AppURL)...)
 
 	c.Set("Content-Security-Policy", demoEmailCSP)
 	c.Set("Referrer-Policy", "no-referrer")

@@ -211,6 +211,9 @@ var malformedCauses = []struct{ phrase, cause string }{
 // fail is the error handler: it answers a request with the problem of its error.
 func (s *Server) fail(c *fiber.Ctx, err error) error {
 	p := translate(err)
+	if p.status == http.StatusRequestEntityTooLarge && s.o.Demo && c.Path() == demoEmailPath {
+		return s.rejectEmailPreview(c)
+	}
 	if isOverload(err) {
 		s.overloaded.Add(1)
 	}

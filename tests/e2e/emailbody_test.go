@@ -98,3 +98,11 @@ func TestDemoPreviewsPastedHTML(t *testing.T) {
 	p.await("both parts and the warning", `document.getElementById("warnings")?.textContent.includes("image") && `+
 		`document.getElementById("plain")?.textContent.includes("~~Pasted~~") && frames[0].document.querySelector("del")?.textContent === "Pasted"`)
 }
+
+func TestIntegrationThePreviewExplainsAPasteThatIsTooLarge(t *testing.T) {
+	t.Parallel()
+
+	p := startBrowser(t, gatewaytest.Start(t)).open("/demo/email")
+	p.run(`document.getElementById("html").value = "<p>" + "x".repeat(1100_000); document.getElementById("show").click()`)
+	p.awaitShown("warnings", "larger than the 1 MiB")
+}

@@ -264,3 +264,45 @@ func TestDashboardSaysWhatADiscardLeaves(t *testing.T) {
 		t.Errorf("sent %d emails of the flood", n)
 	}
 }
+
+func TestIntegrationDashboardEndsAFloodOfManyWorkspaces(t *testing.T) {
+	t.Parallel()
+
+	mock := mailtest.StartMock(t, mailtest.MockOptions{})
+	g := gatewaytest.Start(t, gatewaytest.Settings(redistest.Start(t).URL(), patientWithRedis, "HERALD_SMTP_URL=smtp://"+mock.Addr,
+		"HERALD_EMAIL_FROM=notify@example.com")...)
+	responds(t, g.Backend("PUT", "/users/ana/contact", `{"email":"ana@example.com"}`), 200, "")
+	responds(t, g.Backend("POST", "/sending/pause", ""), 200, "")
+
+	g.PublishBody(`{"userId":"ana","kind":"invoice","message":"Wanted",` + emailFallback + `}`)
+
+	for i := range 14 {
+		one := fmt.Sprintf(`{"userId":"ana","workspace":"w%02d","kind":"assigned","message":"Flood",%s}`, i, emailFallback)
+		responds(t, g.Backend("POST", "/notify/batch", `{"notifications":[`+strings.Repeat(one+",", 49)+one+`]}`), 200, "")
+	}
+
+	gatewaytest.AwaitNotDue(t, g, 0)
+
+	p := startBrowser(t, g).openFocused(g.AdminURL + "/")
+	p.submit("key", gatewaytest.Key)
+	p.awaitShown("verdict", "A possible flood: all workspaces, kind “assigned” has 700")
+	p.awaitShown("queues-note", "201 more queued messages")
+	p.lookAtAdmin("wide-flood", "light", 1280)
+
+	// Discarding one workspace leaves the others, and the dialog counts them all.
+	p.run(flowRow("workspace “w00”, kind “assigned”") + `.querySelector("button").click()`)
+	p.press("proceed")
+	p.awaitShown("remainder-in-all", "up to 651 queued messages will go out")
+	p.lookAtAdmin("wide-resume", "dark", 360)
+	p.press("cancel")
+	p.await("the end of the action", `document.getElementById("queues-section").ariaBusy === "false"`)
+
+	p.run(flowRow("all workspaces, kind “assigned”") + `.querySelector("button").click()`)
+	p.awaitShown("question", "Discard about 650 messages?")
+	p.press("proceed")
+	p.awaitShown("remainder-in-all", "up to 1 queued message will go out")
+
+	failures := startBrowser(t, g).openFocused(g.AdminURL + "/failures")
+	failures.submit("key", gatewaytest.Key)
+	failures.awaitShown("verdict", "Email has 701 waiting messages, and sending is paused.")
+}

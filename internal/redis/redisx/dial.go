@@ -42,6 +42,9 @@ type Dials struct {
 // ErrRefused means that Redis refused an earlier connection, and none was tried since.
 var ErrRefused = errors.New("the last connection to Redis failed")
 
+// ErrSilent is why a connection has failed on which Redis has sent nothing.
+var ErrSilent = errors.New("it closed the connection, or did not respond")
+
 // Dialer returns dial limited by d.
 func (d *Dials) Dialer(dial func(ctx context.Context, network, addr string) (net.Conn, error)) func(ctx context.Context, network, addr string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -235,7 +238,7 @@ func (c *dialled) Close() error {
 	case said != "":
 		c.judge(errors.New(said))
 	case c.written.Load():
-		c.judge(errors.New("it closed the connection, or did not respond"))
+		c.judge(ErrSilent)
 	default: // go-redis has only tried whether it can dial
 		c.judge(context.Canceled)
 	}

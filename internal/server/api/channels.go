@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	metricFailing       = module.NewMetric("delivery_failing", "1 while the messages of a channel, or of one of its apps, have failed for each of the last 20 recipients on this node.", "channel")
+	metricFailing       = module.NewMetric("delivery_failing", "1 while the messages of a channel, or of one of its apps, have failed for each of the last 20 recipients, on this node or on all together.", "channel")
 	metricPaused        = module.NewMetric("delivery_paused", "1 from a failure that pauses a custom channel until your app accepts a message.", "channel")
 	metricEmailAttempts = module.NewMetric("email_attempts_total", "Attempts to send an email: sent, refused (final), deferred (retried by itself), failed (it paused the channel) or postponed (a pause had just begun).", "result")
 	metricEmailPaused   = module.NewMetric("email_paused", "1 from a failure that pauses email until the mail server accepts a message.")
