@@ -2578,6 +2578,9 @@ paths:
         `webhook-id`. It follows the user's preferences and quiet hours, and Herald skips it if the
         notification is read. The channel's rate limit, retries and pauses apply as usual.
 
+        If the notification was in a digest that has failed, Herald sends that digest again, as one
+        message. It leaves out what has been read, resent or discarded since.
+
         The user's timeline shows the resend as pending, and then shows its result, together with
         the time of your request and the earlier outcome. The receipt keeps the earlier outcome
         until the first new attempt.
@@ -3001,8 +3004,8 @@ paths:
         nodes, newest first. Herald keeps the last 1,000 failures of each channel, for up to the
         retention period.
 
-        - Each browser or mobile device has its own entry, and so does each notification in a
-          digest.
+        - Each browser or mobile device has its own entry. A digest or a group is one message, and
+          has one entry.
         - A message that has failed more than once is listed once, with its last failure.
         - Messages that were skipped, or that Herald is still retrying, aren't listed.
         - An entry stays in the list after a successful resend.
@@ -3046,7 +3049,15 @@ paths:
                         notification:
                           type: integer
                           format: int64
-                          description: The notification's ID.
+                          description: |
+                            The notification's ID. For a digest, it is one of `notifications`, and
+                            resending it resends the digest.
+                        notifications:
+                          type: array
+                          items: {type: integer, format: int64}
+                          description: |
+                            The IDs of a digest's notifications, newest first. Other messages lack
+                            this field.
                         channel:
                           type: string
                           description: The channel on which the message failed.
@@ -3468,13 +3479,20 @@ paths:
                     description: |
                       The sources with the most recipients of fallbacks, largest
                       first. The list has the top ten of the last 24 hours, and the top ten of the
-                      last ten minutes.
+                      last ten minutes. Sources that you have discarded give way to the others.
 
                       Recipients are counted when you send a notification, or when a scheduled one
                       becomes due. The figures are estimates, and can be up to 10 seconds behind.
                     type: array
                     maxItems: 20
                     items: {$ref: '#/components/schemas/RecentFlow'}
+                  wide:
+                    description: |
+                      Up to ten sums of several sources that have a spike or queued messages, spikes
+                      first. They show a flood that is spread over many workspaces or kinds.
+                    type: array
+                    maxItems: 10
+                    items: {$ref: '#/components/schemas/WideFlow'}
               examples:
                 example:
                   value: {paused: false, notDue: 12, channels: {webpush: {waiting: 0, oldestAgeMs: 0, flows: []}}, recent: []}
@@ -3560,8 +3578,8 @@ paths:
         - The discard includes the remaining copies of a broadcast that is still running. It doesn't
           include notifications that are scheduled for later.
         - Locked email is still sent, unless you name its kind in `kind`.
-        - A discarded message leaves its queue only when it reaches the front, so the queues don't
-          shrink while sending is paused.
+        - A discarded message leaves its queue only when it reaches the front, so the queues hardly
+          shrink while sending is paused. Only digests that have nothing else leave at once.
         - To retry safely, send `before`. Without it, a second request also discards whatever you
           have sent since the first.
       security:
@@ -9445,10 +9463,17 @@ components:
       properties:
         waiting: {$ref: '#/components/schemas/QueueLength'}
         oldestAgeMs: {$ref: '#/components/schemas/QueueAge'}
+        discarded:
+          description: |
+            How many of the waiting messages you have discarded, at least. They won't go out. It is
+            absent if there are none.
+          type: integer
+          format: int64
         flows:
           description: |
-            The ten sources that have the most queued messages, largest first. Their counts can add
-            up to less than `waiting`.
+            The ten sources that have the most queued messages, largest first. Sources that you have
+            discarded come last, and give way to the others. The counts can add up to less than
+            `waiting`.
           type: array
           maxItems: 10
           items: {$ref: '#/components/schemas/Flow'}
@@ -9509,6 +9534,47 @@ components:
           description: |
             When the notification at the front of this source's queue was sent, in Unix
             milliseconds.
+    WideFlow:
+      description: |
+        The sum of several sources: one kind in all workspaces, or all kinds in one workspace.
+        It leaves out what you have discarded.
+      type: object
+      required: [workspace, kind, count, course, burst, waiting]
+      properties:
+        workspace:
+          description: The workspace. It is `null` with `allWorkspaces`, and for notifications without one.
+          type: [string, 'null']
+        kind:
+          description: The kind. It is `null` with `allKinds`, and for notifications without one.
+          type: [string, 'null']
+        allWorkspaces:
+          description: Whether this is the sum of one kind in all workspaces.
+          type: boolean
+        allKinds:
+          description: Whether this is the sum of all kinds in one workspace.
+          type: boolean
+        count:
+          description: The number of recipients in the last 24 hours.
+          type: integer
+          format: int64
+        course:
+          description: The volume over time, oldest period first.
+          type: array
+          maxItems: 32
+          items: {$ref: '#/components/schemas/FlowSpan'}
+        burst:
+          $ref: '#/components/schemas/FlowSpan'
+        surge:
+          description: Whether that period is a spike that doesn't come mostly from one source.
+          type: boolean
+        waiting:
+          description: The number of queued messages on each channel.
+          type: object
+          additionalProperties: {type: integer, format: int64}
+        since:
+          description: When the oldest queued message was sent to Herald, in Unix milliseconds.
+          type: integer
+          format: int64
     RecentFlow:
       description: The recent activity of one source, which is one kind in one workspace.
       type: object
