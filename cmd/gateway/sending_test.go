@@ -77,6 +77,7 @@ email: 2000 queued, the oldest due for 7m3s
   █░░░░░░░░░░░░░░░░░░░    20  workspace "acme", no kind
   █░░░░░░░░░░░░░░░░░░░     3  no workspace, kind "assigned"
   █░░░░░░░░░░░░░░░░░░░     1  workspace "\x1b[2J\u202e\n%s", kind "a\" (locked)"
+  ██░░░░░░░░░░░░░░░░░░   136  other sources, retries and resends
 
 mobile: nothing is queued
 

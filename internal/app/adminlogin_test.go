@@ -46,7 +46,7 @@ var adminAccess = []struct{ off, required, routes string }{
 	{"anyone", "all", "GET /log-level"},
 	{"all", "all", "PUT /log-level,GET /debug/pprof/,GET /debug/pprof/heap,GET /debug/pprof/cmdline,GET /debug/pprof/symbol"},
 	{"all", "all", "GET /debug/pprof/profile,GET /debug/pprof/trace"},
-	{"all timeline support", "all timeline support", "GET /explain.json,POST /known.json,GET /failures.json,POST /search.json,GET /kinds.json"},
+	{"all timeline support", "all timeline support", "GET /explain.json,POST /known.json,GET /failures.json,GET /missed.json,POST /search.json,GET /kinds.json"},
 	{"all support", "all support", "POST /resend,POST /resubscribe.json,GET /repairs.json,POST /resend-missed.json,GET /export.json"},
 }
 

@@ -73,6 +73,9 @@ func TestIntegrationDashboardShowsBroadcasts(t *testing.T) {
 
 			p.do(chromedp.Navigate(g.AdminURL + "/"))
 			p.await("the jobs again", jobs+`.length === 10`)
+			p.press("more-jobs")
+			p.await("all jobs", jobs+`.length > 10 && document.getElementById("more-jobs").hidden`)
+			p.do(chromedp.Reload())
 
 			// Reading only the finished ones fails, as when another shard of a Cluster is down.
 			r.Client().ConfigSet(t.Context(), "maxmemory", "0")

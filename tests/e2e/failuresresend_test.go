@@ -70,6 +70,39 @@ func TestIntegrationOneActionResendsAllThatABrokenRelayRejected(t *testing.T) {
 	}
 }
 
+func TestIntegrationASearchReachesTheFailuresThatTheListHasDropped(t *testing.T) {
+	t.Parallel()
+
+	var users []string
+	for i := range 101 {
+		users = append(users, fmt.Sprint("customer-", i))
+	}
+
+	g, relay := rejectingRelay(t, redistest.Start(t), users...)
+
+	// These push the first failures out of the list, and need no resend.
+	for range 10 {
+		g.Backend("POST", "/notify", `{"userIds":`+jsonText(users[:100])+`,"kind":"flood","message":"Flood","fallback":{"after":1,"via":["email"]}}`)
+	}
+
+	await.True(t, "all failures", func() bool { return strings.Contains(g.Admin("/channels.json").Body, `"listedAtLeast":true`) })
+	gatewaytest.AwaitNotDue(t, g, 0)
+	responds(t, g.Backend("POST", "/sending/discard", `{"workspace":null,"kind":"flood"}`), 200, "")
+	relay.Apply(mailtest.Rule{}, "")
+
+	p := startBrowser(t, g).openFocused(g.AdminURL + "/failures")
+	p.submit("key", gatewaytest.Key)
+	p.awaitShown("verdict", "There may be more")
+	p.press("search")
+	p.awaitShown("verdict", "The search has found 101 messages that had not been sent. It has reached the end.")
+	p.lookAtAdmin("failures-search", "light", 1280)
+
+	p.askToResendAll("Resend 101 messages to 101 users?")
+	p.press("proceed")
+	p.awaitShown("verdict", "101 are queued now")
+	await.True(t, "the emails", func() bool { return len(relay.Messages()) == 101 })
+}
+
 func TestFailuresPageGroupsRepeatsAndResendsOneRow(t *testing.T) {
 	t.Parallel()
 	r := redistest.Start(t)

@@ -10,6 +10,13 @@ type failure struct {
 	UserID       string
 	Notification int64
 	Channel      string
+
+	Notifications []int64 // of a digest
+}
+
+// covers reports whether a failure is that of a notification, or of its digest.
+func (f failure) covers(n *notice, channel string) bool {
+	return f.UserID == n.user && f.Channel == channel && (f.Notification == n.serial || slices.Contains(f.Notifications, n.serial))
 }
 
 func (p *player) failures() []failure {
@@ -63,7 +70,9 @@ func (j *judge) judgePruned(n *notice, channel string) {
 	excused := j.excuses(n, channel, span{n.born.From, end})
 	delete(excused, "expired")
 
-	if len(excused.atLeast(maybe)) == 0 && !slices.Contains(j.Failures, failure{n.user, n.serial, channel}) {
+	isListed := slices.ContainsFunc(j.Failures, func(f failure) bool { return f.covers(n, channel) })
+
+	if len(excused.atLeast(maybe)) == 0 && !isListed {
 		j.blame("failure not listed", n, "never came by %s, and is not among the failures at %s", channel, clock(end))
 	}
 }

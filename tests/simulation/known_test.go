@@ -197,6 +197,10 @@ func shortLives() map[string][]step {
 		},
 		"read position between an event and its item": {comment(), comment(single), comment(), on(mark, "readUpTo", 2)},
 		"another kind follows an ack":                 {comment(unlessAcked), comment(unlessAcked), on(mark, "acked", 2), comment(mention)},
+		"failed digest is resent as a whole": {
+			{Do: rejectAddress, User: "ana"}, comment(single, digest), comment(single, digest), comment(digest), pause(time.Hour),
+			{Do: setAddress, User: "ana"}, on(resend, "", 2), pause(time.Minute),
+		},
 		"recall of a later event during a resend": {
 			comment(), untilDue, {Do: throttle, How: "pause"}, on(resend, "", 1), comment(), on(recall, "id", 5),
 		},

@@ -11,6 +11,8 @@ func (n *notice) learnResends(h *history) {
 
 		if e.Target != n.id {
 			n.inheritResend(h, e)
+			n.joinResend(h, e)
+
 			continue
 		}
 
@@ -24,6 +26,24 @@ func (n *notice) learnResends(h *history) {
 			}
 		}
 
+		n.resends = append(n.resends, again)
+	}
+}
+
+// joinResend allows for the resend of another notification, whose failed digest may have had n too. The whole digest is
+// then sent again (docs/pause-sending.md).
+func (n *notice) joinResend(h *history, e entry) {
+	if !n.asksFor(e.Channel) || n.born.From.After(e.To) {
+		return
+	}
+
+	life := span{n.born.From, e.To}
+	isBlocked := h.held(n.user, life, func(p person) bool { return p.Rejected || p.Suppressed }) != no
+	mayBeGivenUp := h.backlogged(e.Channel, life) && life.To.Sub(life.From) > giveUpFailing
+
+	if mayBeGivenUp || (e.Channel == "email" && isBlocked) {
+		again := n.asResend(e.Channel, e.span)
+		again.stored = maybe
 		n.resends = append(n.resends, again)
 	}
 }

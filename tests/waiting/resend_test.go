@@ -278,3 +278,59 @@ func TestEmailsThatFailedAndWereThenDiscardedAreResentOnlyOnRequest(t *testing.T
 	d.expectComments(2)
 	d.expectRows("sent", "sent")
 }
+
+// search returns what "Search all timelines" finds, as "title: notifications in the digest, events in the group".
+func (d deployment) search(channel string) (found []string) {
+	for position := "0-0"; position != ""; {
+		var step struct {
+			Failures []failureRow
+			Next     string
+		}
+		d.Operate("GET", "/missed.json?channel="+channel+"&position="+position, "").Decode(d.t, &step)
+
+		for _, row := range step.Failures {
+			found = append(found, fmt.Sprintf("%s: %d, %d", row.Title, len(row.Notifications), row.Events))
+		}
+
+		position = step.Next
+	}
+
+	slices.Sort(found)
+
+	return found
+}
+
+func TestASearchFindsEachMessageThatIsStillNotSentOnce(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	d.RejectAddress("ana@example.com")
+	d.comments(0, 3, inEmailDigest)
+	d.comments(3, 4, `"group":{"key":"issue"},"fallback":{"after":"5m","unless":"read","via":["email"]}`)
+	d.comments(7, 1, byEmail)
+	d.comments(8, 1, byEmail, `"kind":"flood"`)
+	read := d.comments(9, 1, byEmail)[0]
+	d.pass(time.Minute)
+	d.pass(10 * time.Minute)
+
+	d.call("POST", "/users/ana/inbox/state", `{"read":true,"ids":[`+read+`]}`)
+	d.call("POST", "/sending/discard", `{"workspace":null,"kind":"flood"}`)
+
+	want := []string{"Comment <2>: 3, 0", "Comment <6>: 0, 4", "Comment <7>: 0, 0"}
+	if found := d.search(""); !slices.Equal(found, want) {
+		t.Errorf("found %q, want %q", found, want)
+	}
+
+	if found := d.search("webpush"); len(found) > 0 {
+		t.Errorf("found %q for another channel", found)
+	}
+
+	d.moveAna()
+	d.Operate("POST", "/resend-missed.json?user=ana", "{}")
+	d.pass(time.Minute)
+	d.expectEmails(3)
+
+	if found := d.search("email"); len(found) > 0 {
+		t.Errorf("found %q after the resend", found)
+	}
+}

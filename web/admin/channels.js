@@ -175,4 +175,4 @@ function show(list) {
   showQueues(sendingOf(list));
 }
 
-watch('channels.json', 2000, show);
+watch(() => 'channels.json', 2000, show);

@@ -195,7 +195,7 @@ function showRedis({ redis }) {
     ...(difference == null ? [] : [['clock difference', millis(difference / 1e6)]]),
     ...(notPermitted.length ? [['commands that Redis does not allow', notPermitted.join(', ')]] : []),
   ], 'Redis has reported nothing.');
-  const slow = (slowLog?.entries ?? []).slice(0, 10);
+  const slow = slowLog?.entries ?? [];
   const longest = Math.max(...slow.map((e) => e.tookNanoseconds / 1e6));
   const noneText = slowLog ? 'The slow log has no command of 10 ms or longer' : 'The slow log cannot be read';
   $('slow-count').textContent = slow.length ? `${plural(slow.length, 'recent slow command')}, the longest took ${millis(longest)}` : noneText;

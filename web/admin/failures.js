@@ -4,6 +4,7 @@ import { canResend, header, isMissed, isSuppressed, messageId, messages, resentB
 import { $, channelName, channelNames, element, group, pasted, plural } from './format.js';
 import { onKey } from './key.js';
 import { load } from './load.js';
+import { searchMissed, searchStart } from './missed.js';
 
 /** @typedef {import('./failurerows.js').Failure} Failure */
 /** @typedef {import('./load.js').LoadError} LoadError */
@@ -17,6 +18,8 @@ let partial = false; // older failures may have been dropped
 let resending = false;
 let held = ''; // says which channels are not sending, so that their messages are not listed yet
 let pollTimer = 0;
+/** @type {string | null} where the search of the timelines goes on: '' at its end, and null while the list is shown instead */
+let position = null;
 
 /** @type {Failure[]} */
 let failures = [];
@@ -51,8 +54,28 @@ function shown() {
 const is = (n) => (n === 1 ? 'is' : 'are');
 
 /** @param {number} matching */
+function searchSummary(matching) {
+  const missed = messages(failures.filter(isMissed)).length;
+  const queued = messages(failures.filter((f) => f.state === 'pending')).length;
+
+  const sentences = [
+    `The search has found ${plural(missed + queued, 'message')} that had not been sent.`,
+    queued && `${queued.toLocaleString()} ${is(queued)} queued now.`,
+    position ? 'There may be more: “Search further” shows the next ones.' : 'It has reached the end.',
+    matching < failures.length && `The filter matches ${matching.toLocaleString()}.`,
+    '“Refresh” returns to the list.',
+  ];
+  return sentences.filter(Boolean).join(' ');
+}
+
+/** @param {number} matching */
 function summarize(matching) {
   const where = channel.value ? `for ${channelName(channel.value)}` : 'on all channels';
+  if (position !== null) {
+    verdict('none', searchSummary(matching));
+    return;
+  }
+
   if (!failures.length) {
     verdict(held ? 'wait' : 'ok', `${held}No failures are recorded ${where}. Messages that are still being retried are not listed.`);
     return;
@@ -72,7 +95,7 @@ function summarize(matching) {
     sent && `${sent.toLocaleString()} ${sent === 1 ? 'has' : 'have'} been sent since.`,
     queued && `${queued.toLocaleString()} ${is(queued)} queued.`,
     discarded && `${discarded.toLocaleString()} ${discarded === 1 ? 'was' : 'were'} discarded, so “Resend all shown” leaves ${discarded === 1 ? 'it' : 'them'} out.`,
-    partial && 'There may be more: Herald keeps only the newest 1,000 failures of each channel, and as many skipped emails.',
+    partial && 'There may be more: this list has only the newest 1,000 failures of each channel, and as many skipped emails. “Search all timelines” finds the rest.',
     matching < failures.length && `The filter matches ${matching.toLocaleString()}.`,
   ];
   const level = sent === failures.length && !partial ? 'ok' : 'none';
@@ -97,6 +120,8 @@ function render() {
   $('failures').hidden = !matching.length;
   $('read-only').hidden = mayResend;
   $('resend-all').hidden = !mayResend;
+  $('search').hidden = position === null ? !partial : !position;
+  $('search').textContent = position ? 'Search further' : 'Search all timelines';
   $('resend-all').toggleAttribute('disabled', !matching.some(isMissed));
   summarize(matching.length);
 }
@@ -104,6 +129,7 @@ function render() {
 function clear() {
   clearTimeout(pollTimer);
   failures = [];
+  position = null;
   rendered.clear();
   contested.clear();
   progress('none', '');
@@ -165,6 +191,28 @@ async function refresh(pollDelay = 1000) {
   }
 }
 
+// search shows the next messages that the timelines have as not sent. They stay as they are until the next search.
+async function search() {
+  if (resending) return;
+  const request = ++requests;
+  clearTimeout(pollTimer);
+
+  try {
+    const { found, next } = await searchMissed(channel.value, position || searchStart, (n) => {
+      if (request === requests) progress('wait', `Searching the timelines. Found so far: ${n.toLocaleString()}.`);
+      return request === requests;
+    });
+    if (request !== requests) return;
+
+    failures = found;
+    position = next;
+    progress('none', '');
+    render();
+  } catch (error) {
+    if (request === requests) progress('bad', `The search has failed: ${/** @type {LoadError} */ (error).message}`);
+  }
+}
+
 /** @param {Failure[]} list @returns {Promise<boolean>} */
 function confirmResend(list) {
   const users = new Set(list.map((f) => f.userId));
@@ -209,6 +257,7 @@ async function queue(f, consent) {
  * @param {Failure[]} list @param {Parameters<typeof queue>[1]} consent
  */
 async function queueEach(list, consent) {
+  const done = new Set();
   let queued = 0;
   let leftOut = 0;
   let problem = '';
@@ -219,6 +268,7 @@ async function queueEach(list, consent) {
     try {
       if (await queue(f, consent)) {
         queued++;
+        done.add(messageId(f));
       } else {
         leftOut++;
         contested.add(JSON.stringify(f));
@@ -230,9 +280,11 @@ async function queueEach(list, consent) {
     }
   }
 
+  failures = failures.map((f) => (done.has(messageId(f)) ? { ...f, state: 'pending' } : f));
+
   const others = leftOut ? ` ${leftOut.toLocaleString()} ${is(leftOut)} queued, sent, read or discarded already.` : '';
   if (problem) progress('bad', `Queued ${queued} of ${plural(list.length, 'message')}.${others} The rest could not be queued: ${problem}`);
-  else if (queued) progress('none', `Queued ${plural(queued, 'message')}.${others} Each row shows the result.`);
+  else if (queued) progress('none', `Queued ${plural(queued, 'message')}.${others}${position === null ? ' Each row shows the result.' : ''}`);
   else progress('none', `Nothing is left to resend.${others}`);
 }
 
@@ -254,8 +306,13 @@ async function resend(chosen, all) {
     if (all && !await confirmResend(remaining())) return;
     if (includeDiscarded && !await confirmDiscarded(remaining())) return;
 
-    if (await refresh()) {
-      await queueEach(remaining(), { liftSuppression: all, includeDiscarded, seenAt });
+    const consent = { liftSuppression: all, includeDiscarded, seenAt };
+
+    if (position !== null) {
+      await queueEach(remaining(), consent);
+      render();
+    } else if (await refresh()) {
+      await queueEach(remaining(), consent);
       await refresh();
     } else {
       progress('bad', 'Nothing was resent, because the list could not be read.');
@@ -284,6 +341,7 @@ channel.onchange = $('filter').onsubmit = (/** @type {Event} */ event) => {
   show();
 };
 textField.oninput = render;
+$('search').onclick = search;
 $('resend-all').onclick = () => resend(shown().filter(isMissed), true);
 addEventListener('beforeunload', (event) => {
   if (resending) event.preventDefault();

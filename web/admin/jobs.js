@@ -67,24 +67,29 @@ function announcement({ id, kind, deliverAt, expiresAt }) {
 }
 
 const shownAnnouncements = 6;
+const mostAdded = 1000;
+
+let added = 0; // how many more entries of each list the operator has asked for
 
 /** @param {Job[]} list @param {string} [problem] */
 function showAnnouncements(list, problem) {
-  const more = list.length - shownAnnouncements;
-  fill($('announcements'), ...list.slice(0, shownAnnouncements).map(announcement));
+  const more = list.length - shownAnnouncements - added;
+  $('more-announcements').hidden = more <= 0;
+  fill($('announcements'), ...list.slice(0, shownAnnouncements + added).map(announcement));
   $('announcements').hidden = !list.length;
   $('announcements-note').hidden = list.length > 0 && more <= 0;
   $('announcements-note').textContent = problem ? 'They cannot be read.' : more > 0 ? `and ${more} more` : 'None is live.';
 }
 
-/** @param {{broadcasts?: Job[], unfinished?: number, finished?: Job[], announcements?: Job[], problem?: string, finishedProblem?: string}} lists */
-function showJobs({ broadcasts = [], unfinished = 0, finished = [], announcements = [], problem, finishedProblem }) {
+/** @param {{broadcasts?: Job[], unfinished?: number, finished?: Job[], moreFinished?: boolean, announcements?: Job[], problem?: string, finishedProblem?: string}} lists */
+function showJobs({ broadcasts = [], unfinished = 0, finished = [], moreFinished, announcements = [], problem, finishedProblem }) {
   showAnnouncements(announcements, problem);
   fill($('finished'), ...finished.map(jobItem));
   $('finished').hidden = !finished.length;
-  $('finished-note').hidden = !finishedProblem;
-  $('finished-note').textContent = `Finished broadcasts cannot be read: ${finishedProblem}`;
+  $('finished-note').hidden = !finishedProblem && !moreFinished;
+  $('finished-note').textContent = finishedProblem ? `Finished broadcasts cannot be read: ${finishedProblem}` : `These are the newest ${finished.length.toLocaleString()} finished ones. GET /broadcasts lists all.`;
   const more = unfinished - broadcasts.length;
+  $('more-jobs').hidden = added >= mostAdded || (more <= 0 && !moreFinished);
   fill($('jobs'), ...broadcasts.map(jobItem));
   $('jobs').hidden = !broadcasts.length;
   $('jobs-note').hidden = broadcasts.length + finished.length > 0 && more <= 0;
@@ -94,4 +99,8 @@ function showJobs({ broadcasts = [], unfinished = 0, finished = [], announcement
   report('broadcasts', [...reasons].map((reason) => ['Paused broadcast', reason]));
 }
 
-watch('broadcasts.json', 1000, showJobs);
+$('more-jobs').onclick = $('more-announcements').onclick = () => {
+  added = Math.max(2 * added, 25);
+};
+
+watch(() => `broadcasts.json?more=${added}`, 1000, showJobs);

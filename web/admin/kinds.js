@@ -14,6 +14,8 @@ const columns = [['stored', 'Total'], ['read', 'Read'], ['emailed', 'Emailed'], 
 
 const workspace = /** @type {HTMLSelectElement} */ ($('workspace'));
 const days = /** @type {HTMLSelectElement} */ ($('days'));
+const workspaceId = /** @type {HTMLInputElement} */ ($('workspace-id'));
+const mostListed = 1000; // the gateway lists only the workspaces with the most users
 const timeout = 30_000; // the gateway responds after 20 s at the latest
 let requests = 0;
 
@@ -120,6 +122,7 @@ function showSummary(report) {
   if (report.usersAllOff) notes.unshift(`Email as a whole is off for ${plural(report.usersAllOff, 'user')} (${percent(report.usersAllOff / report.users)}).`);
   if (report.sampled) notes.push(`All numbers are estimates from a random sample of ${plural(report.sampleSize ?? 0, 'user')}, so small ones are rough, and small workspaces may be missing.`);
   if (report.completeSince) notes.push(`The figures may be partial: Herald no longer keeps all notifications from before ${moment(report.completeSince)}.`);
+  if (!$('unlisted').hidden) notes.push('The list of workspaces has only the largest ones.');
   if (report.truncated) notes.push('Rare kinds, or the oldest notifications of very large inboxes, are left out.');
 
   say('none', headline, notes.join(' '));
@@ -138,6 +141,7 @@ async function show() {
     if (request !== requests) return;
 
     offerWorkspaces(all.workspaces ?? []);
+    $('unlisted').hidden = !all.sampled && (all.workspaces ?? []).length < mostListed;
     showSummary(report);
     showTable(report);
   } catch (error) {
@@ -152,6 +156,9 @@ async function show() {
 /** @param {Event} event */
 function change(event) {
   event.preventDefault();
+
+  if (workspaceId.value.trim()) choose(workspace, workspaceId.value.trim());
+  workspaceId.value = '';
 
   const query = new URLSearchParams({ days: days.value });
   if (workspace.value) query.set('workspace', workspace.value);

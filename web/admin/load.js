@@ -33,11 +33,11 @@ export const reason = (error) => (isUnanswered(error) ? `this node does not resp
 
 /**
  * watch shows a list again and again. It skips a hidden tab, because each request reads Redis.
- * @param {string} path @param {number} milliseconds @param {(list: any) => void} show
+ * @param {() => string} path @param {number} milliseconds @param {(list: any) => void} show
  */
 export async function watch(path, milliseconds, show) {
   try {
-    if (!document.hidden) show(await load(path));
+    if (!document.hidden) show(await load(path()));
   } catch (err) {
     show({ problem: reason(/** @type {LoadError} */ (err)) });
   } finally {

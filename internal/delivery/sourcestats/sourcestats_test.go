@@ -125,6 +125,13 @@ func TestNodesShareBoundedCountsThroughAnOutage(t *testing.T) {
 	}
 
 	all, now, err := c.Read(t.Context())
+	others := Source{Workspace: OtherWorkspaces}
+	if sum := all[others].Since(0); sum < 2*3*maxUnsaved*5*9/10 || sum > 2*3*maxUnsaved*5 {
+		t.Errorf("the small sources add up to %d of %d", sum, 2*3*maxUnsaved*5)
+	}
+
+	delete(all, others)
+
 	leaders := fmt.Sprint(all.Largest(now, 1, Kept, 10*time.Minute))
 	if leaders != "[{large } {hooks }]" || all[Source{Workspace: "large"}].Since(0) != 1800 || all[Source{Workspace: "new"}].Since(0) != 4 || len(all) > 96 {
 		t.Errorf("%s of %v, %v", leaders, all, err)

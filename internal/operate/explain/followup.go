@@ -27,6 +27,8 @@ type FollowUp struct {
 	State   State  `json:"state"`
 	StateAt int64  `json:"stateAt"`        // when the message reached this state, in Unix ms
 	Note    string `json:"note,omitempty"` // why the message is pending or was skipped
+
+	groupKey string
 }
 
 // These states occur only in a FollowUp.
@@ -98,6 +100,7 @@ func (e *Explainer) followUpNotification(ctx context.Context, failure Failure, i
 
 	if fr.Group != nil {
 		followUp.Events = fr.Group.Count
+		followUp.groupKey = fr.Group.Key
 	}
 
 	if followUp.State != Failed && followUp.State != Skipped {

@@ -21,8 +21,11 @@ type frame struct {
 	TS        int64
 	Quiet     bool
 	Paused    bool
-	Group     *struct{ Count int }
-	Message   json.RawMessage
+	Group     *struct {
+		Key   string
+		Count int
+	}
+	Message json.RawMessage
 }
 
 // parseFrame returns the zero value for "".

@@ -3,6 +3,8 @@ package redisx
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -34,7 +36,7 @@ func Primary(ctx context.Context, rdb Commands, key string) Commands {
 	return rdb
 }
 
-// Primaries returns a client of each primary of a Redis Cluster; of a single server, rdb. The
+// Primaries returns a client of each primary of a Redis Cluster, sorted by address; of a single server, rdb. The
 // caller must not close them.
 func Primaries(ctx context.Context, rdb Commands) ([]Commands, error) {
 	c := clusterOf(rdb)
@@ -58,6 +60,10 @@ func primaries(ctx context.Context, c *redis.ClusterClient) (list []Commands, _ 
 		list = append(list, server)
 		return nil
 	})
+
+	address := func(server Commands) string { return server.(*redis.Client).Options().Addr }
+	slices.SortFunc(list, func(a, b Commands) int { return strings.Compare(address(a), address(b)) })
+
 	return list, err
 }
 

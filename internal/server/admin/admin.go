@@ -197,6 +197,7 @@ func (a *Admin) routes() *http.ServeMux {
 	handle(byLookupKey, "GET /explain.json", a.explain)
 	handle(byLookupKey, "POST /known.json", a.known)
 	handle(byLookupKey, "GET /failures.json", a.failures)
+	handle(byLookupKey, "GET /missed.json", a.missed)
 	handle(byLookupKey, "POST /resend", a.resend)
 	a.mountModules(mux)
 

@@ -3,18 +3,20 @@ package admin
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"herald/internal/publishing/broadcast"
 )
 
-// The most that the dashboard lists.
-const shownBroadcasts, shownFinished = 10, 5
+// How many jobs the dashboard lists at first, and how many more it can ask for.
+const shownBroadcasts, shownFinished, mostBroadcasts = 10, 5, 1000
 
 // broadcastList is the body of /broadcasts.json.
 type broadcastList struct {
 	Broadcasts    []broadcast.Status `json:"broadcasts"` // the first unfinished jobs
 	Unfinished    int64              `json:"unfinished"`
-	Finished      []broadcast.Status `json:"finished"`          // the newest, without live announcements
+	Finished      []broadcast.Status `json:"finished"` // the newest, without live announcements
+	MoreFinished  bool               `json:"moreFinished,omitempty"`
 	Announcements []broadcast.Status `json:"announcements"`     // all live ones, newest first
 	Problem       string             `json:"problem,omitempty"` // why they could not be read
 
@@ -22,13 +24,15 @@ type broadcastList struct {
 	FinishedProblem string `json:"finishedProblem,omitempty"`
 }
 
-// broadcasts is GET /broadcasts.json. Redis is read only for this request, so a dashboard that nobody has open
+// broadcasts is GET /broadcasts.json?more=<number>. Redis is read only for this request, so a dashboard that nobody has open
 // costs nothing.
 func (a *Admin) broadcasts(w http.ResponseWriter, r *http.Request) {
 	none := []broadcast.Status{}
 	body := broadcastList{Broadcasts: none, Finished: none, Announcements: none}
 	if a.Broadcasts != nil {
-		if list, err := a.readBroadcasts(r.Context()); err != nil {
+		more, _ := strconv.ParseUint(r.URL.Query().Get("more"), 10, 31) // 0 is the default
+
+		if list, err := a.readBroadcasts(r.Context(), min(int(more), mostBroadcasts)); err != nil {
 			body.Problem = problem(err)
 		} else {
 			body = list
@@ -56,15 +60,19 @@ func removeNames(lists ...[]broadcast.Status) {
 	}
 }
 
-func (a *Admin) readBroadcasts(ctx context.Context) (l broadcastList, err error) {
-	if l.Broadcasts, l.Unfinished, err = a.Broadcasts.Unfinished(ctx, shownBroadcasts); err != nil {
+func (a *Admin) readBroadcasts(ctx context.Context, more int) (l broadcastList, err error) {
+	if l.Broadcasts, l.Unfinished, err = a.Broadcasts.Unfinished(ctx, shownBroadcasts+more); err != nil {
 		return l, err
 	}
 	if l.Announcements, err = a.Broadcasts.Live(ctx); err != nil {
 		return l, err
 	}
-	if l.Finished, err = a.Broadcasts.Finished(ctx, shownFinished); err != nil {
+	if l.Finished, err = a.Broadcasts.Finished(ctx, shownFinished+more+1); err != nil {
 		l.Finished, l.FinishedProblem = []broadcast.Status{}, problem(err)
 	}
+
+	l.MoreFinished = len(l.Finished) > shownFinished+more
+	l.Finished = l.Finished[:min(len(l.Finished), shownFinished+more)]
+
 	return l, nil
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 
@@ -51,4 +52,19 @@ func (a *Admin) failures(w http.ResponseWriter, r *http.Request) {
 	isFromProxy := key.Method == auth.MethodAPIKey && r.Header.Get(keyHeader) == "" // such a key does not count in a POST
 	mayResend := a.Fallback != nil && !isFromProxy && slices.ContainsFunc(resendScopes, key.Has)
 	a.answerJSON(w, r, failureList{Failures: followUps, Next: page.Next, Partial: page.Partial, MayResend: mayResend})
+}
+
+// missed is GET /missed.json?channel=<name>&position=<position>, one step of explain.Explainer.SearchMissed.
+func (a *Admin) missed(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	failures, next, err := a.Explainer.SearchMissed(r.Context(), query.Get("channel"), query.Get("position"))
+
+	switch {
+	case errors.Is(err, explain.ErrPosition):
+		http.Error(w, "position "+err.Error(), http.StatusBadRequest)
+	case err != nil:
+		http.Error(w, problem(err), http.StatusServiceUnavailable)
+	default:
+		a.answerJSON(w, r, map[string]any{"failures": failures, "next": next})
+	}
 }
