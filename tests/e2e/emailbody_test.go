@@ -13,6 +13,7 @@ import (
 
 	"herald/internal/channel/email"
 	"herald/internal/notify"
+	"herald/internal/testing/gatewaytest"
 	"herald/web"
 )
 

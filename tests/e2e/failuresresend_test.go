@@ -81,12 +81,14 @@ func TestIntegrationASearchReachesTheFailuresThatTheListHasDropped(t *testing.T)
 	g, relay := rejectingRelay(t, redistest.Start(t), users...)
 
 	// These push the first failures out of the list, and need no resend.
-	for range 10 {
-		g.Backend("POST", "/notify", `{"userIds":`+jsonText(users[:100])+`,"kind":"flood","message":"Flood","fallback":{"after":1,"via":["email"]}}`)
+	var others []string
+	for i := range 1000 {
+		others = append(others, fmt.Sprint("other-", i))
+		g.Backend("PUT", "/users/"+others[i]+"/contact", fmt.Sprintf(`{"email":"other%d@example.com"}`, i))
 	}
 
-	await.True(t, "all failures", func() bool { return strings.Contains(g.Admin("/channels.json").Body, `"listedAtLeast":true`) })
-	gatewaytest.AwaitNotDue(t, g, 0)
+	g.PublishBody(`{"userIds":` + jsonText(others) + `,"kind":"flood","message":"Flood","fallback":{"after":1,"via":["email"]}}`)
+	await.True(t, "all failures", func() bool { return len(relay.Lines("RCPT")) == 1101 })
 	responds(t, g.Backend("POST", "/sending/discard", `{"workspace":null,"kind":"flood"}`), 200, "")
 	relay.Apply(mailtest.Rule{}, "")
 

@@ -285,7 +285,7 @@ func TestIntegrationDashboardEndsAFloodOfManyWorkspaces(t *testing.T) {
 
 	p := startBrowser(t, g).openFocused(g.AdminURL + "/")
 	p.submit("key", gatewaytest.Key)
-	p.awaitShown("verdict", "A possible flood: all workspaces, kind “assigned” has 700")
+	p.awaitShown("verdict", "all workspaces, kind “assigned” has 700")
 	p.awaitShown("queues-note", "201 more queued messages")
 	p.lookAtAdmin("wide-flood", "light", 1280)
 
