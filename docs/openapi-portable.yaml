@@ -9568,7 +9568,9 @@ components:
           description: Whether that period is a spike that doesn't come mostly from one source.
           type: boolean
         waiting:
-          description: The number of queued messages on each channel.
+          description: |
+            The number of queued messages on each channel. It is too low if a queue has more than
+            150 sources.
           type: object
           additionalProperties: {type: integer, format: int64}
         since:

@@ -13,21 +13,24 @@ type health struct {
 	lastFailure Trouble // the last failure of any kind; zero after a success
 	trouble     Trouble // the last failure that may concern other messages too; zero once the gate is reset
 
-	run       Run  // of all nodes, as far as this one has learned it
-	isOwnFlaw bool // another node has succeeded between two of this node's failures
+	run Run // of all nodes, as far as this one has learned it
+
+	loneFailures int  // this node's failures in a row since another node's success
+	failsAlone   bool // they show a fault of this node, so the others' successes don't end its report
 }
 
 // recordSuccess ends the run of failures.
 func (h *health) recordSuccess(now time.Time) {
 	h.lastFailure = Trouble{}
-	h.isOwnFlaw = false
+	h.loneFailures = 0
+	h.failsAlone = false
 	h.run.SentAt = now.UnixMilli()
 	clear(h.run.FailedAt)
 }
 
 // endedElsewhere reports whether another node's success has shown that the service works again.
 func (h *health) endedElsewhere(now time.Time) bool {
-	stillFails := h.isOwnFlaw && now.Sub(time.UnixMilli(h.lastFailure.At)) <= TroubleLasts
+	stillFails := h.failsAlone && now.Sub(time.UnixMilli(h.lastFailure.At)) <= TroubleLasts
 
 	return h.lastFailure.At != 0 && h.run.SentAt > h.lastFailure.At && !stillFails
 }
@@ -38,7 +41,17 @@ func (h *health) recordFailure(now time.Time, userID string, kind failureKind, o
 	since := h.lastFailure.Since
 	gap := now.Sub(time.UnixMilli(h.lastFailure.At))
 
-	h.isOwnFlaw = gap <= TroubleLasts && (h.isOwnFlaw || h.run.SentAt > h.lastFailure.At)
+	concernsOneMessage := kind == messageFailure || o.Result == Refused
+
+	if h.endedElsewhere(now) && (gap > TroubleLasts || h.loneFailures >= LongRun) {
+		h.loneFailures = 0
+	}
+	if h.endedElsewhere(now) || h.loneFailures > 0 {
+		h.loneFailures++
+	}
+
+	showsFault := h.endedElsewhere(now) && (h.loneFailures >= LongRun || !concernsOneMessage)
+	h.failsAlone = gap <= TroubleLasts && (h.failsAlone || showsFault)
 	h.run.addFailure(runKey(userID), now.UnixMilli())
 
 	if since == 0 || (gap > LongestGap && !h.trouble.Paused) {
@@ -46,7 +59,7 @@ func (h *health) recordFailure(now time.Time, userID string, kind failureKind, o
 	}
 
 	h.lastFailure = Trouble{Words: o.words(), Status: o.Status, At: now.UnixMilli(), Since: since}
-	if kind == messageFailure || o.Result == Refused {
+	if concernsOneMessage {
 		return
 	}
 
@@ -106,7 +119,8 @@ func (h *health) report(now time.Time, ttl time.Duration, inLongRun bool) Report
 		r.Trouble = h.trouble
 	}
 
-	if inLongRun || (h.run.isLong() && h.lastFailure.At != 0) {
+	inOwnRun := inLongRun && (h.loneFailures == 0 || h.loneFailures >= LongRun)
+	if inOwnRun || (h.run.isLong() && h.lastFailure.At != 0) {
 		r.Trouble = r.Trouble.or(h.lastFailure)
 		r.Trouble.Run = true
 	}

@@ -103,9 +103,9 @@ func (reports Reports) Learn(runs Runs) {
 	})
 }
 
-// needNews reports whether a gate reports a problem that another node may have seen end, or has met a failure since a
+// mustAsk reports whether a gate reports a problem that another node may have seen end, or has met a failure since a
 // time.
-func (reports Reports) needNews(since time.Time) (needed bool) {
+func (reports Reports) mustAsk(since time.Time) (needed bool) {
 	reports.eachGate(func(_ string, g *Gate) {
 		r := g.Report()
 		hasFailed := r.LastError != nil && !r.LastError.At.Before(since)
@@ -119,13 +119,13 @@ func (reports Reports) needNews(since time.Time) (needed bool) {
 // askInterval is the time between two questions of a node to the others.
 const askInterval = 2 * time.Second
 
-// FollowPeers learns the other nodes' runs whenever this node needs news, until ctx ends. A node whose messages succeed
+// FollowPeers learns the other nodes' runs while this node has a problem, until ctx ends. A node whose messages succeed
 // asks nothing.
 func FollowPeers(ctx context.Context, reports func() Reports, ask func(context.Context) []Runs) {
 	var asked time.Time
 
 	for redisx.Sleep(ctx, askInterval) {
-		if !reports().needNews(asked) {
+		if !reports().mustAsk(asked) {
 			continue
 		}
 

@@ -119,3 +119,20 @@ func TestAFaultOfOneNodeStaysWhileTheOthersSend(t *testing.T) {
 	f.meet(0, 1, accepted)
 	f.expect(t, "after its own success", "[ok ok ok]")
 }
+
+func TestOneBadAddressDoesNotBringBackAReportThatHasEnded(t *testing.T) {
+	f := newFleet()
+
+	f.meet(0, LongRun, unknownAddress)
+	f.meet(1, 1, accepted)
+	f.meet(0, 1, unknownAddress)
+	f.expect(t, "after one more bad address", "[ok ok ok]")
+
+	for range LongRun - 1 {
+		f.meet(1, 1, accepted)
+		f.meet(0, 1, unknownAddress)
+	}
+
+	f.meet(1, 1, accepted)
+	f.expect(t, "when only the first node keeps failing", "[failing ok ok]")
+}

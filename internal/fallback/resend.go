@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"herald/internal/delivery"
+	"herald/internal/delivery/digests"
 	"herald/internal/delivery/followup"
 	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox"
@@ -60,9 +61,9 @@ var (
 )
 
 // Resend sends a stored notification on the given channels, whether or not it had a fallback. If it was in a digest that
-// has failed, it sends that digest. It skips a channel on which a resend of the notification is already pending. found is false if the notification is gone. Resend fails with
-// a *notify.FieldError if one of the channels is not configured on any node. It can also fail with redisx.ErrUnavailable,
-// after which the call should be repeated.
+// has failed, it sends that digest. It skips a channel on which a resend of the notification is already pending.
+// found is false if the notification is gone. Resend fails with a *notify.FieldError if one of the channels is not
+// configured on any node. It can also fail with redisx.ErrUnavailable, after which the call should be repeated.
 func (f *Fallback) Resend(ctx context.Context, userID string, id notify.ID, channels []string) (found bool, _ error) {
 	items, err := f.resendItems(ctx, userID, id, channels)
 	if err != nil || len(items) == 0 {
@@ -125,17 +126,7 @@ func (f *Fallback) queueResends(ctx context.Context, items ...*sendpolicy.Item) 
 	}
 
 	for _, it := range items {
-		digest, lane, err := f.failedDigest(ctx, it)
-
-		switch {
-		case err != nil:
-		case len(digest) > 1:
-			err = f.regather(ctx, digest, lane)
-		default:
-			err = f.queueResend(ctx, it)
-		}
-
-		if err != nil {
+		if err := f.resendMessage(ctx, it); err != nil {
 			return err
 		}
 	}
@@ -146,14 +137,16 @@ func (f *Fallback) queueResends(ctx context.Context, items ...*sendpolicy.Item) 
 // PendingResends returns, for each user, the notifications that wait to be resent on a channel. It fails with
 // redisx.ErrUnavailable.
 func (f *Fallback) PendingResends(ctx context.Context, channel string, userIDs []string) (map[string][]notify.ID, error) {
-	ctx, cancel := context.WithTimeout(ctx, f.budget)
+	within, cancel := context.WithTimeout(ctx, f.budget)
 	defer cancel()
 
 	fields := map[string]*redis.StringSliceCmd{}
+	hasWindows := map[string]*redis.IntCmd{}
 
-	_, err := redisx.Pipelined(ctx, f.rdb, func(p redisx.Pipeline) error {
+	_, err := redisx.Pipelined(within, f.rdb, func(p redisx.Pipeline) error {
 		for _, userID := range userIDs {
-			fields[userID] = p.HKeys(ctx, f.resendsKey(userID))
+			fields[userID] = p.HKeys(within, f.resendsKey(userID))
+			hasWindows[userID] = p.Exists(within, digests.WindowsKey(f.keys, userID))
 		}
 
 		return nil
@@ -165,6 +158,13 @@ func (f *Fallback) PendingResends(ctx context.Context, channel string, userIDs [
 	pending := map[string][]notify.ID{}
 
 	for userID, cmd := range fields {
+		if hasWindows[userID].Val() > 0 {
+			pending[userID], err = f.resentInWindows(ctx, userID, channel)
+			if err != nil {
+				return nil, err
+			}
+		}
+
 		for _, field := range cmd.Val() {
 			name, number, _ := strings.Cut(field, " ")
 

@@ -289,7 +289,7 @@ func TestIntegrationUserPageResendsADiscardedFloodOnlyOnRequest(t *testing.T) {
 	first.await("no flood", `!document.getElementById("include-discarded").checked && !`+textOf("plan")+`.includes("Flood")`)
 	first.lookAtAdmin("discarded", "light", 1100)
 	first.press("proceed")
-	first.awaitShown("progress", "1 notification was queued")
+	first.awaitShown("progress", "1 email was queued")
 
 	for _, p := range []*tab{first, second} {
 		p.press("resend-missed")

@@ -293,6 +293,7 @@ func TestIntegrationDashboardEndsAFloodOfManyWorkspaces(t *testing.T) {
 	p.run(flowRow("workspace “w00”, kind “assigned”") + `.querySelector("button").click()`)
 	p.press("proceed")
 	p.awaitShown("remainder-in-all", "up to 651 queued messages will go out")
+	p.await("nothing more from it", textOf("remainder")+` === "No queued message from this source will go out."`)
 	p.lookAtAdmin("wide-resume", "dark", 360)
 	p.press("cancel")
 	p.await("the end of the action", `document.getElementById("queues-section").ariaBusy === "false"`)

@@ -153,7 +153,7 @@ func repairsUnsubscribes(p *tab, d *supportDesk) {
 		p.press("resend-missed")
 		p.awaitShown("plan", "Also send 2 notifications")
 		p.mustConfirm("include-declined")
-		p.awaitShown("progress", "2 notifications were queued")
+		p.awaitShown("progress", "2 emails were queued")
 		d.awaitMail(c, 3)
 	}
 }

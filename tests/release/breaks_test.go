@@ -48,7 +48,7 @@ var breaks = []deliberateBreak{
 	{release: "0.14.0", step: "Reopen a viewer's event stream"},
 	{release: "0.14.0", step: "Add a listener if a live page must ack notifications"},
 	{release: "0.14.0", step: "Expect large integers as strings"},
-	{release: "0.14.0", step: "Expect one failure for a digest"},
+	{release: "0.14.0", step: "Expect one failure for a digest", excuses: `sdk\.Failure: old is comparable, new is not$`},
 	{release: "0.14.0", step: "Keep Redis 8 in Compose after a rollback"},
 	{release: "0.14.0", step: "Install `herald-client` with Node.js 26"},
 }

@@ -334,3 +334,47 @@ func TestASearchFindsEachMessageThatIsStillNotSentOnce(t *testing.T) {
 		t.Errorf("found %q after the resend", found)
 	}
 }
+
+func TestResendingEachNotificationOfAFailedDigestSendsOneEmail(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	d.RejectAddress("ana@example.com")
+	ids := d.comments(0, 3, inEmailDigest)
+	d.pass(time.Minute)
+	d.pass(10 * time.Minute)
+	d.moveAna()
+
+	resend := func(id string) {
+		d.call("POST", "/users/ana/notifications/"+id+"/resend", `{"via":["email"]}`)
+		d.pass(time.Minute)
+	}
+
+	for _, id := range ids {
+		resend(id)
+	}
+
+	d.expectEmails(1)
+
+	d.pass(10 * time.Minute)
+	resend(ids[0])
+	d.expectEmails(2)
+}
+
+func TestAResendWithTheDiscardedNotificationsSendsTheWantedOneOnce(t *testing.T) {
+	t.Parallel()
+
+	d := start(t, site.Options{})
+	d.RejectAddress("ana@example.com")
+	d.comments(0, 3, inEmailDigest, `"kind":"flood"`)
+	d.comments(3, 1, inEmailDigest, `"kind":"comment"`)
+	d.pass(time.Minute)
+	d.pass(10 * time.Minute)
+	d.call("POST", "/sending/discard", `{"workspace":null,"kind":"flood"}`)
+	d.moveAna()
+
+	d.Operate("POST", "/resend-missed.json?user=ana", `{"includeDiscarded":true}`)
+	d.pass(time.Minute)
+	d.expectEmails(1)
+	d.expectComments(4)
+}

@@ -142,6 +142,10 @@ export async function discard(flow) {
   const response = await post('discard', { ...where, ...what, ...span() });
   if (!response) return false;
 
+  // A discarded source may leave the list, so the next dialog describes it from this copy.
+  const { since = 0 } = span();
+  if (flow.recent) flow.recent.discards = [...(flow.recent.discards ?? []), { from: since, to: response.before - 1 }];
+
   progress('ok', `${discarded(flow)} Those messages will not be sent.`);
   return true;
 }

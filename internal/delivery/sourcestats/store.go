@@ -65,10 +65,10 @@ func (s store) read(ctx context.Context) (snapshot, error) {
 
 	found := snapshot{counts: Counts{}, version: fields.Val()["version"], now: cmp.Or(now.Val(), time.Now()).UnixMilli()}
 	for field, value := range fields.Val() {
-		if workspace, kind, isSource := strings.Cut(field, "\n"); isSource {
+		if source, isSource := parseField(field); isSource {
 			var history History
 			_ = json.Unmarshal([]byte(value), &history) // a damaged history counts as empty
-			found.counts[Source{workspace, kind}] = history
+			found.counts[source] = history
 		}
 	}
 
@@ -110,7 +110,24 @@ func (s store) add(ctx context.Context, counts Counts) (all Counts, now int64, _
 	return nil, 0, redisx.Unavailable("store the recent sources", errBusy)
 }
 
-func (f Source) field() string { return f.Workspace + "\n" + f.Kind }
+// field returns the source's name in the hash. That of a sum has no line break, so release 0.14.0 skips it.
+func (f Source) field() string {
+	if f.Workspace == OtherWorkspaces {
+		return OtherWorkspaces + f.Kind
+	}
+
+	return f.Workspace + "\n" + f.Kind
+}
+
+func parseField(field string) (_ Source, isSource bool) {
+	if kind, isSum := strings.CutPrefix(field, OtherWorkspaces); isSum {
+		return Source{OtherWorkspaces, kind}, true
+	}
+
+	workspace, kind, isSource := strings.Cut(field, "\n")
+
+	return Source{workspace, kind}, isSource
+}
 
 func (s store) write(ctx context.Context, args []any) (saved bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget)

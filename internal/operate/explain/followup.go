@@ -28,7 +28,7 @@ type FollowUp struct {
 	StateAt int64  `json:"stateAt"`        // when the message reached this state, in Unix ms
 	Note    string `json:"note,omitempty"` // why the message is pending or was skipped
 
-	groupKey string
+	item notify.ID // the inbox item, which a group's events share
 }
 
 // These states occur only in a FollowUp.
@@ -84,10 +84,12 @@ func (e *Explainer) followUpMessage(ctx context.Context, failure Failure, journa
 }
 
 func (e *Explainer) followUpNotification(ctx context.Context, failure Failure, id notify.ID, journal []history.Event) (FollowUp, error) {
-	n, stored, err := e.resendable(ctx, failure.UserID, id)
+	g, err := e.Broker.Boxes().Group(ctx, failure.UserID, id)
 	if err != nil {
 		return FollowUp{}, err
 	}
+
+	n, stored := g.Resendable(id)
 
 	t := trail{Notification: n, id: id}
 	t.readJournal(journal)
@@ -95,12 +97,12 @@ func (e *Explainer) followUpNotification(ctx context.Context, failure Failure, i
 	fr := parseFrame(n.JSON)
 	followUp := t.followUp(failure, stored)
 	followUp.ResendAs = id
+	followUp.item = cmp.Or(g.ID, id)
 	followUp.Labels = cmp.Or(fr.Labels, storedLabelsOf(journal, id).Labels)
 	followUp.Title = titleOf(fr.Message)
 
 	if fr.Group != nil {
 		followUp.Events = fr.Group.Count
-		followUp.groupKey = fr.Group.Key
 	}
 
 	if followUp.State != Failed && followUp.State != Skipped {

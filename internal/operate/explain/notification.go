@@ -21,11 +21,8 @@ type frame struct {
 	TS        int64
 	Quiet     bool
 	Paused    bool
-	Group     *struct {
-		Key   string
-		Count int
-	}
-	Message json.RawMessage
+	Group     *struct{ Count int }
+	Message   json.RawMessage
 }
 
 // parseFrame returns the zero value for "".

@@ -40,7 +40,12 @@ func (e *Explainer) SearchMissed(ctx context.Context, channel, position string) 
 			return nil, "", err
 		}
 
-		seenGroups := map[[3]string]bool{}
+		type message struct {
+			channel string
+			item    notify.ID
+		}
+
+		seen := map[message]bool{}
 
 		for _, failure := range failuresIn(userID, journal, channel) {
 			followUp, err := e.followUpMessage(ctx, failure, journal)
@@ -48,9 +53,9 @@ func (e *Explainer) SearchMissed(ctx context.Context, channel, position string) 
 				return nil, "", err
 			}
 
-			group := [3]string{followUp.Channel, followUp.Workspace, followUp.groupKey}
-			isRepeat := seenGroups[group]
-			seenGroups[group] = followUp.groupKey != ""
+			key := message{followUp.Channel, followUp.item}
+			isRepeat := seen[key]
+			seen[key] = true
 
 			if !isRepeat && (followUp.State == Failed || followUp.State == Skipped) {
 				missed = append(missed, followUp)
