@@ -975,7 +975,8 @@ paths:
       description: |
         Returns the page that the [unsubscribe link](unsubscribes.md) in an email opens. This
         request changes nothing. The page offers the user's choices, and shows what is already
-        turned off, muted or collected in a digest.
+        turned off, muted or collected in a digest. Choices from the last ten minutes have an Undo
+        button.
 
         Unsubscribe links never expire, and people forward them. The page therefore shows only what
         concerns that one email. It never shows another workspace, and it shows a notification's

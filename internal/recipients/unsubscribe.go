@@ -27,6 +27,16 @@ type UnsubscribeScope struct {
 	Workspace string
 }
 
+// ChoiceKey identifies the unsubscribe for UndoToken. It is stored, so it must not change.
+func (scope UnsubscribeScope) ChoiceKey() string {
+	return fmt.Sprintf("stop %q", []string{scope.Workspace, scope.Kind, scope.Resource.Workspace, scope.Resource.About})
+}
+
+// DailyChoiceKey is like UnsubscribeScope.ChoiceKey, for a call of SendDaily.
+func (m SentEmail) DailyChoiceKey(wholeEntries bool) string {
+	return fmt.Sprintf("daily %q %q %t", m.scheduledIn(), m.Kinds, wholeEntries)
+}
+
 // CanUnsubscribe reports whether an unsubscribe from this kind would stop its email, and no other kind's.
 func (c *Catalogue) CanUnsubscribe(kind string) bool {
 	return checkPattern(kind) == nil && !strings.HasSuffix(kind, "*") && !c.Locks(kind, Email)
@@ -83,7 +93,7 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Unsubs
 	unlock := s.lockUnsubscribes(ctx, userID)
 	defer unlock()
 
-	u := undoRecord{Choice: fmt.Sprintf("stop %q", []string{scope.Workspace, scope.Kind, scope.Resource.Workspace, scope.Resource.About})}
+	u := undoRecord{Choice: scope.ChoiceKey()}
 	if scope.Resource.About != "" {
 		u.Muted, err = s.muteIfNew(ctx, userID, scope.Resource)
 	} else {
@@ -94,7 +104,7 @@ func (s *Store) UnsubscribeFrom(ctx context.Context, userID string, scope Unsubs
 	}
 
 	if u.Muted.About == "" && len(u.Documents) == 0 {
-		return s.earlierToken(ctx, userID, u.Choice)
+		return s.UndoToken(ctx, userID, u.Choice)
 	}
 
 	if len(u.Documents) > 0 {
@@ -152,11 +162,11 @@ func (s *Store) SendDaily(ctx context.Context, userID string, m SentEmail, whole
 	}
 
 	workspace := m.scheduledIn()
-	choice := fmt.Sprintf("daily %q %q %t", workspace, m.Kinds, wholeEntries)
+	choice := m.DailyChoiceKey(wholeEntries)
 
 	err = s.updateIn(ctx, userID, workspace, optingOut, apply)
 	if errors.Is(err, ErrNotLess) {
-		token, err = s.earlierToken(ctx, userID, choice)
+		token, err = s.UndoToken(ctx, userID, choice)
 
 		return token, cmp.Or(err, ErrNotLess)
 	}
@@ -292,25 +302,17 @@ func (s *Store) storeUndo(ctx context.Context, userID, version string, u undoRec
 	return token
 }
 
-// earlierToken returns the newest token that can still undo a choice, or "".
-func (s *Store) earlierToken(ctx context.Context, userID, choice string) (newest string, _ error) {
+// UndoToken returns the newest token that can still undo one of the choices, or "".
+func (s *Store) UndoToken(ctx context.Context, userID string, choiceKeys ...string) (newest string, _ error) {
 	records, _, err := s.readUndos(ctx, userID)
 
 	for token, u := range records {
-		if u.Choice == choice && u.Until > records[newest].Until {
+		if slices.Contains(choiceKeys, u.Choice) && u.Until > records[newest].Until {
 			newest = token
 		}
 	}
 
 	return newest, err
-}
-
-// CanUndo reports whether a token from UnsubscribeFrom or SendDaily is neither used nor expired.
-func (s *Store) CanUndo(ctx context.Context, userID, token string) (bool, error) {
-	records, _, err := s.readUndos(ctx, userID)
-	_, found := records[token]
-
-	return found, err
 }
 
 // Undo reverts the call of UnsubscribeFrom or SendDaily that returned the token. Repeating it succeeds, and changes

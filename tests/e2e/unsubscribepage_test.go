@@ -111,5 +111,7 @@ func TestIntegrationUnsubscribingByKeyboard(t *testing.T) {
 	speak("de")
 	check(b.open(link), "already-german")
 	speak("en")
-	check(b.open(link), "already")
+	p = b.open(link)
+	check(p, "already")
+	press(p, 1, "The change is undone")
 }

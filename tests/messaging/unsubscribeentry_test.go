@@ -31,12 +31,14 @@ func (s readerSite) press(link, label string) (page string) {
 	s.t.Helper()
 
 	page = s.page(link)
+	choices := page[strings.LastIndex(page, "<form"):] // each Undo button before it has a form of its own
+
 	form := url.Values{}
-	for _, field := range hiddenField.FindAllStringSubmatch(page, -1) {
+	for _, field := range hiddenField.FindAllStringSubmatch(choices, -1) {
 		form.Add(field[1], html.UnescapeString(field[2]))
 	}
 
-	for _, button := range pageButton.FindAllStringSubmatch(page, -1) {
+	for _, button := range pageButton.FindAllStringSubmatch(choices, -1) {
 		if !strings.HasPrefix(textOf(button[2]), label) {
 			continue
 		}

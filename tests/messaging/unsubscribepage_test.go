@@ -63,7 +63,7 @@ func TestThePageNamesTheResourceOnlyByTheEmailsTitle(t *testing.T) {
 	s.page(link, "<bdi>Secret &lt;plan&gt;</bdi>", "!A later one", `href="https://acme.example"`,
 		`href="https://acme.example#herald-settings" rel="noreferrer">Notification settings<`)
 	s.expect(s.post(link, "only=about&title=Forged"), 200, "<bdi>Secret &lt;plan&gt;</bdi>")
-	s.page(link, "This item is muted", `!value="about"`, `!name="undo"`, "!You are unsubscribed")
+	s.page(link, "This item is muted", `!name="only" value="about"`, `name="undo"`, "!You are unsubscribed")
 
 	u, _ := url.Parse(link)
 	encoded, _, _ := strings.Cut(u.Query().Get("scope"), ".")
@@ -92,7 +92,7 @@ func TestThePageShowsWhatIsOff(t *testing.T) {
 
 	s.expect(s.post(acme, "List-Unsubscribe=One-Click"), 200)
 	s.page(acme, "You are unsubscribed", "no longer get emails from <bdi>Acme", "Only in this workspace", "all your workspaces",
-		`!value="workspace"`, `!value="daily"`, `!name="undo"`, "!Beta", "!<img")
+		`!name="only" value="workspace"`, `!value="daily"`, `name="undo"`, "!Beta", "!<img")
 	s.page(beta, "Unsubscribe from these emails?", `src="https://beta.example/logo.png"`, "<bdi>Beta</bdi>", "!Acme", "!<a ")
 	if policy := s.Do("GET", beta, "").Header.Get("Content-Security-Policy"); !strings.Contains(policy, "img-src https:") {
 		t.Errorf("the policy blocks the logo: %s", policy)
@@ -103,7 +103,8 @@ func TestThePageShowsWhatIsOff(t *testing.T) {
 	s.expect(s.post(beta, "only=daily"), 400, "nothing was changed")
 
 	s.expect(s.post(beta, ""), 200)
-	s.page(beta, "You are unsubscribed", "All notification emails for this account are turned off", "!<button")
+	s.page(beta, "You are unsubscribed", "All notification emails for this account are turned off", `name="undo"`,
+		`!name="only"`, `!class="main"`, `!class="minor wider"`, `!class="others"`)
 
 	s.expect(s.as("ana", "PATCH", "/preferences/workspaces/beta", `{"channels":{"comment":{"email":true}}}`), 200)
 	s.page(beta, "Stop all emails", "!You are unsubscribed", "!turned off")
@@ -125,7 +126,7 @@ func TestOneEmailADay(t *testing.T) {
 	result := s.expect(s.post(link, "only=daily"), 200, "once a day")
 	s.has(anasAcme, `{"emailSchedule":{"comment":"daily"}}`)
 	s.has(anasGeneral, general)
-	s.page(link, "once a day", `!value="daily"`)
+	s.page(link, "once a day", `!name="only" value="daily"`)
 	s.expect(s.post(link, "only=daily"), 200, "once a day")
 	s.undo(link, result)
 	s.has(anasAcme, inAcme)

@@ -90,6 +90,36 @@ func TestThePageCanUndoAMailProgramsClickThatItRepeats(t *testing.T) {
 	s.gets("acme", map[string]string{"comment.new": ""})
 }
 
+func TestOpeningTheLinkAgainOffersUndo(t *testing.T) {
+	s := startReaderSiteWith(t, repeatKinds)
+	_, link := s.mail(repeatEmail)
+	_, unrelated := s.mail(`"workspace":"beta","kind":"tips","about":"issue:2"`)
+	before := s.storedChoices()
+
+	for _, form := range unsubscribeForms {
+		s.expect(s.post(link, form), 200)
+		if form != "" {
+			s.page(unrelated, `!name="undo"`)
+		}
+
+		s.undo(link, s.page(link))
+		s.page(link, `!name="undo"`)
+
+		if after := s.storedChoices(); after != before {
+			t.Fatalf("%q and its undo turn %s into %s", form, before, after)
+		}
+	}
+
+	// Each of two choices has its own button.
+	s.expect(s.post(link, "only=about"), 200)
+	s.expect(s.post(link, "only=entry"), 200)
+	s.undo(link, s.page(link, `name="choice" value="about"`, `name="choice" value="entry"`))
+	s.page(link, `name="only" value="about"`, `name="choice" value="entry"`)
+
+	s.call("POST", "/users/ana/resubscribe", "")
+	s.page(link, `!name="undo"`)
+}
+
 func TestReloadingAnUndoLeavesTheSameChoiceMadeAgain(t *testing.T) {
 	s := startReaderSiteWith(t, repeatKinds)
 	_, link := s.mail(repeatEmail)
@@ -121,6 +151,7 @@ func TestRepeatingAnOlderOptOutOffersNoUndo(t *testing.T) {
 	for _, form := range unsubscribeForms {
 		s.expect(s.post(link, form), 200)
 		s.rdb.Del(t.Context(), "user:{ana}:undo1") // as after ten minutes
+		s.page(link, `!name="undo"`)
 
 		if page := s.postRepeatedly(link, form); strings.Contains(page, `name="undo"`) {
 			t.Errorf("%q: %s", form, mainOf(page))

@@ -83,6 +83,8 @@ type UnsubscribeView struct {
 	Weekly  bool                // such emails are already sent once a week
 	Off     bool                // such emails are already off, whoever turned them off
 
+	UndoTokens map[UnsubscribeChoice]string // for Ask: the tokens of the choices in Already that can still be undone
+
 	// Stopped is the choice that the user made. It is set if Step is Done. If Step is Undone, it is valid only if
 	// KnowsUndone is true.
 	Stopped   UnsubscribeChoice
@@ -123,6 +125,7 @@ type option struct {
 	Hint                template.HTML // says what the choice will apply to
 	Reach               string        // says in which workspaces it applies
 	Except              template.HTML // says which emails will still be sent
+	UndoToken           string        // set for a fact that can still be undone
 }
 
 // quotedLabels returns the quoted labels of the kinds that a choice covers. It returns none if they would not describe
@@ -261,6 +264,8 @@ func (v UnsubscribeView) facts(w *Words) (facts []option) {
 
 	for _, choice := range v.Already {
 		o := v.option(choice, w)
+		o.UndoToken = v.UndoTokens[choice]
+
 		switch choice {
 		case OnlyResource:
 			o.Done = p.sentence(p.Muted)

@@ -61,27 +61,52 @@ func (a unsubscribeAPI) show(r module.Request) (any, error) {
 		err = a.describe(r.Context(), link, &view)
 	}
 
+	if err == nil {
+		view.UndoTokens, err = a.undoTokens(r.Context(), link, view)
+	}
+
 	choice := r.Query(fieldChoice)
 	if err == nil && len(choice) == 1 && inEffect(view, email.UnsubscribeChoice(choice[0])) {
 		view.Step, view.Stopped = email.Done, email.UnsubscribeChoice(choice[0])
-		token := strings.Join(r.Query(fieldUndo), " ")
-
-		var canUndo bool
-		if canUndo, err = a.Store.CanUndo(r.Context(), link.UserID, token); canUndo {
-			view.UndoToken = token
-		}
+		view.UndoToken = view.UndoTokens[listedAs(view.Stopped)]
 	}
 
 	return unsubscribePage(r, view, err)
 }
 
-// inEffect reports whether the user's current settings include a choice. It needs a view from describe.
-func inEffect(view email.UnsubscribeView, choice email.UnsubscribeChoice) bool {
-	if choice == email.DailyEntries {
-		choice = email.Daily
+// undoTokens returns the token of each choice in view.Already, or "" if it cannot be undone. That gives the link no new
+// power, because posting the same choice again returns the same token.
+func (a unsubscribeAPI) undoTokens(ctx context.Context, link email.Link, view email.UnsubscribeView) (_ map[email.UnsubscribeChoice]string, err error) {
+	tokens := map[email.UnsubscribeChoice]string{}
+	sent := sentEmailOf(link, view.Registered)
+
+	for _, choice := range view.Already {
+		keys := []string{sent.DailyChoiceKey(false), sent.DailyChoiceKey(true)}
+		if choice != email.Daily {
+			keys = []string{scopeOf(link, choice, &view).ChoiceKey()}
+		}
+
+		tokens[choice], err = a.Store.UndoToken(ctx, link.UserID, keys...)
+		if err != nil {
+			return nil, err
+		}
 	}
 
-	return slices.Contains(view.Already, choice)
+	return tokens, nil
+}
+
+// inEffect reports whether the user's current settings include a choice. It needs a view from describe.
+func inEffect(view email.UnsubscribeView, choice email.UnsubscribeChoice) bool {
+	return slices.Contains(view.Already, listedAs(choice))
+}
+
+// listedAs returns the name that a choice has in UnsubscribeView.Already.
+func listedAs(choice email.UnsubscribeChoice) email.UnsubscribeChoice {
+	if choice == email.DailyEntries {
+		return email.Daily
+	}
+
+	return choice
 }
 
 func (a unsubscribeAPI) submit(r module.Request) (any, error) {
@@ -124,7 +149,7 @@ func (a unsubscribeAPI) submit(r module.Request) (any, error) {
 	fromPage := slices.Contains(r.Header("Sec-Fetch-Mode"), "navigate") && !form.Has(fieldOneClick)
 	if fromPage && err == nil && view.Step == email.Done && inEffect(view, view.Stopped) {
 		token, scope := linkParameters(r)
-		result := url.Values{"token": {token}, "scope": {scope}, fieldChoice: {string(view.Stopped)}, fieldUndo: {view.UndoToken}}
+		result := url.Values{"token": {token}, "scope": {scope}, fieldChoice: {string(view.Stopped)}}
 
 		return module.Page{Status: http.StatusSeeOther, Location: "?" + result.Encode()}, nil
 	}
@@ -271,12 +296,17 @@ func (a unsubscribeAPI) stop(ctx context.Context, link email.Link, choice email.
 		return a.sendDaily(ctx, link.UserID, sentEmailOf(link, view.Registered), choice.CoversEntries())
 	}
 
+	return a.Store.UnsubscribeFrom(ctx, link.UserID, scopeOf(link, choice, view), link.Kinds()...)
+}
+
+// scopeOf returns the emails that a choice stops. The choice must not be a schedule.
+func scopeOf(link email.Link, choice email.UnsubscribeChoice, view *email.UnsubscribeView) recipients.UnsubscribeScope {
 	within := ""
 	if view.StaysHere {
 		within = link.Workspace
 	}
 	if choice == email.OnlyEntry {
-		return a.Store.UnsubscribeFrom(ctx, link.UserID, recipients.UnsubscribeScope{Kind: view.Entries[0], Workspace: within})
+		return recipients.UnsubscribeScope{Kind: view.Entries[0], Workspace: within}
 	}
 
 	scopes := map[email.UnsubscribeChoice]recipients.UnsubscribeScope{
@@ -286,7 +316,7 @@ func (a unsubscribeAPI) stop(ctx context.Context, link email.Link, choice email.
 		email.Everything:    {},
 	}
 
-	return a.Store.UnsubscribeFrom(ctx, link.UserID, scopes[choice], link.Kinds()...)
+	return scopes[choice]
 }
 
 // sendDaily changes the user's preferences, so that future emails like m go into a daily digest. If such emails already
