@@ -27,8 +27,14 @@ export const unsubscribe = (project, user) => herald.removeMembers(project.id, [
 export const aboutOf = (project) => `project:${project.id}`;
 /** @param {Project} project */
 const thing = (project) => ({ about: aboutOf(project), workspace: project.workspace.id });
+/**
+ * The project's page marks everything about the project as read, and shows only comments. So
+ * invitations, responses and reminders are about a resource of their own.
+ * @param {Project} project
+ */
+const newsOf = (project) => ({ about: `news:${project.id}`, workspace: project.workspace.id });
 /** @param {Comment} comment */
-const refOf = (comment) => `comment:${comment.id}`;
+export const refOf = (comment) => `comment:${comment.id}`;
 /** @param {Project} project @param {Comment} comment */
 const messageOf = ({ id, name }, { author, text }) => ({
   title: `Comments on ${name}`, text: `${author.name}: ${text}`,
@@ -57,17 +63,19 @@ export const commentDeleted = (project, comment) => herald.recallAbout(
 
 /** @param {Project} project */
 export async function projectDeleted(project) {
-  await herald.recallAbout(aboutOf(project), { workspace: project.workspace.id }, soon());
+  for (const { about, workspace } of [thing(project), newsOf(project)]) {
+    await herald.recallAbout(about, { workspace }, soon());
+  }
   await herald.deleteTopic(project.id);
 }
 
 /** @param {Project} project @param {User} user */
 export const cancelReminder = (project, user) => herald.recallAboutForUser(
-  user.id, aboutOf(project), { ref: 'reminder', workspace: project.workspace.id });
+  user.id, newsOf(project).about, { ref: 'reminder', workspace: project.workspace.id });
 
 /** Replaces the user's pending reminder. @param {Project} project @param {User} user @param {Date} deliverAt */
 export const remind = (project, user, deliverAt) => herald.notify({
-  userId: user.id, kind: 'reminder', ...thing(project), ref: 'reminder', fallback,
+  userId: user.id, kind: 'reminder', ...newsOf(project), ref: 'reminder', fallback,
   deliverAt, scheduleKey: `reminder:${project.id}`,
   message: { title: `Reminder: ${project.name}`, url: `/projects/${project.id}` },
 });
@@ -80,7 +88,7 @@ export const announced = (author, text, id) => herald.notify({
 
 /** @param {Invitation} invitation */
 export const invited = ({ id, project, from, to }) => herald.notify({
-  userId: to.id, ...thing(project), kind: 'invitation', fallback,
+  userId: to.id, ...newsOf(project), kind: 'invitation', fallback,
   message: {
     title: `${from.name} invited you to ${project.name}`, actions, invitationId: id,
     url: `/workspaces/${project.workspace.id}`,
@@ -89,7 +97,7 @@ export const invited = ({ id, project, from, to }) => herald.notify({
 
 /** @param {Invitation} invitation @param {boolean} accepted */
 export const responded = ({ id, project, to }, accepted) => herald.notify({
-  topics: [project.id], ...thing(project), kind: 'member', fallback,
+  topics: [project.id], ...newsOf(project), kind: 'member', fallback,
   message: { title: `${to.name} ${accepted ? 'joined' : 'declined to join'} ${project.name}` },
 }, { idempotencyKey: `response:${id}` });
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { invitationsTo, projectsOf, users, workspacesOf } from './data.js';
 import { html } from './html.js';
-import { aboutOf } from './notifications.js';
+import { aboutOf, refOf } from './notifications.js';
 import { gatewayUrl, mailboxUrl } from './settings.js';
 import { MAX_TEXT, REMINDER_MINUTES } from './team.js';
 /** @import { Comment, Project, User, Workspace } from './data.js' */
@@ -92,7 +92,10 @@ function layout({ user, workspace, project, watch, said }, content) {
     ${avatar(user)} <span id="me">${user.name}</span> <button class="quiet">Log out</button>
   </form>
 </header>
-<main data-watch="${JSON.stringify(watch)}">${notice(said)}${content}</main>
+<main data-watch="${JSON.stringify(watch)}">
+  <p id="stale" role="status" hidden>This page may be out of date.</p>
+  ${notice(said)}${content}
+</main>
 ${mailboxUrl && html`<footer class="soft">
   Unread notifications become a digest in <a href="${mailboxUrl}">the test mailbox</a>.
 </footer>`}`);
@@ -104,7 +107,8 @@ export function workspace(user, workspace, watch, said) {
   return layout({ user, workspace, watch, said }, html`
 <h1>Your projects in ${workspace.name}</h1>
 <div id="projects" class="projects" data-live>
-  ${projects.map((project) => html`<a class="card" href="/projects/${project.id}">
+  ${projects.map((project) => html`<a id="${aboutOf(project)}" class="card"
+    href="/projects/${project.id}">
     <h2>${project.name}</h2>
     <p class="soft">
       ${count(project.members.size, 'member')} · ${count(project.comments.length, 'comment')}
@@ -137,7 +141,8 @@ const commentForm = (project, { id, text }) => html`<details>
 /** @param {Project} project @param {Date | undefined} at */
 function reminderForm(project, at) {
   const pending = at && at > new Date();
-  return html`<form class="remind" method="post" action="/projects/${project.id}/remind">
+  return html`<form id="remind" class="remind" method="post"
+  action="/projects/${project.id}/remind">
   <label for="delay">${pending ? 'Move my reminder to' : 'Remind me'}</label>
   <select id="delay" name="delay">
     ${[...REMINDER_MINUTES.keys()].map((name) => html`<option value="${name}">in ${name}</option>`)}
@@ -158,7 +163,7 @@ export function project(user, project, watch, said) {
   <section class="card">
     <h2>Comments</h2>
     <div id="comments" data-live>
-      ${comments.map((comment) => html`<article>
+      ${comments.map((comment) => html`<article id="${refOf(comment)}">
         ${avatar(comment.author)}
         <div>
           <b>${comment.author.name}</b><p dir="auto">${comment.text}</p>
@@ -182,18 +187,19 @@ export function project(user, project, watch, said) {
         ${avatar(to)} ${to.name} (invited)
       </li>`)}
     </ul>
-    ${others.length > 0 && html`<form class="invite" method="post" action="/projects/${id}/invite">
+    ${others.length > 0 && html`<form id="invite" class="invite" method="post"
+      action="/projects/${id}/invite">
       <label for="user">Invite a colleague</label>
-      <select id="user" name="user">
+      <select id="user" name="user" required>
         ${others.map((other) => html`<option value="${other.id}">${other.name}</option>`)}
       </select>
       <button>Invite</button>
     </form>`}
     ${reminderForm(project, project.reminders.get(user))}
-    <form method="post" action="/projects/${id}/leave">
+    <form id="leave" method="post" action="/projects/${id}/leave">
       <button class="quiet" name="workspace" value="${workspace.id}">Leave this project</button>
     </form>
-    ${user.admin && html`<form method="post" action="/projects/${id}/delete">
+    ${user.admin && html`<form id="delete" method="post" action="/projects/${id}/delete">
       <button class="quiet" name="workspace" value="${workspace.id}">Delete this project</button>
     </form>`}
   </section>

@@ -16,7 +16,12 @@ import * as team from './team.js';
 /** @typedef {{ status: number, headers?: Record<string, string>, body?: string | Buffer }} Reply */
 
 const MAX_BODY = 128 * 1024;
-const FILES = new Map([['/style.css', 'text/css'], ['/page.js', 'text/javascript']]);
+const FILES = new Map([
+  ['/style.css', 'public/style.css'],
+  ['/page.js', 'public/page.js'],
+  ['/morph.js', 'public/morph.js'],
+  ['/idiomorph.js', import.meta.resolve('idiomorph')],
+]);
 const COOKIE = `Path=/; HttpOnly; SameSite=Lax${appUrl.startsWith('https:') ? '; Secure' : ''}`;
 const HEADERS = {
   'Cache-Control': 'no-store',
@@ -151,9 +156,10 @@ async function route(request) {
   const session = headers.cookie?.match(/(?:^|; *)team_session=([\w-]+)/)?.[1] ?? '';
   const user = sessions.get(session);
 
-  const type = FILES.get(url.pathname);
-  if (method === 'GET' && type) {
-    const file = await readFile(new URL(`public${url.pathname}`, import.meta.url));
+  const source = FILES.get(url.pathname);
+  if (method === 'GET' && source) {
+    const type = source.endsWith('.css') ? 'text/css' : 'text/javascript';
+    const file = await readFile(new URL(source, import.meta.url));
     return { status: 200, headers: { 'Content-Type': type }, body: file };
   }
   const pictured = users.get(route.replace('GET /avatars/', ''));

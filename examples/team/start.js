@@ -52,7 +52,8 @@ const gateway = await address('GATEWAY_PORT', 4001);
 const key = randomBytes(24).toString('hex');
 const webhookSecret = `whsec_${randomBytes(32).toString('base64')}`;
 
-if (!existsSync('node_modules/herald-client')) execSync('npm ci', { stdio: 'inherit' });
+const installed = ['herald-client', 'idiomorph'].every((name) => existsSync(`node_modules/${name}`));
+if (!installed) execSync('npm ci', { stdio: 'inherit' });
 const program = env.GATEWAY ?? `../../bin/gateway${process.platform === 'win32' ? '.exe' : ''}`;
 if (!env.GATEWAY) {
   console.log('Building the gateway. The first time takes a few minutes.');
