@@ -95,6 +95,13 @@ func TestIntegrationTicketPageOnThreeNodes(t *testing.T) {
 
 	bo.checkLayout("ticket-phone", "light", 320)
 
+	// Ana goes on typing while her change is being saved.
+	ana.run(`document.getElementById("state").value = "Open";
+		document.getElementById("save").click();
+		document.getElementById("title").value = "A draft"`)
+	says(ana, "notice", "Saved.")
+	ana.await("the draft", `document.getElementById("title").value === "A draft" && document.getElementById("state").value === ""`)
+
 	// The node that has Bo's connection dies.
 	node, err := chromedp.Run(bo.ctx, chromedp.Evaluate[string](`/node=(\d)/.exec(document.cookie)[1]`))
 	if err != nil {

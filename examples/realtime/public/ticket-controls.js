@@ -48,7 +48,10 @@ $('edit').onsubmit = async (/** @type {Event} */ event) => {
   const changes = { title: $('title').value, status: $('state').value };
   if (!await send('PUT', '/tickets/17', changes)) return;
 
-  $('edit').reset();
+  // The user may have gone on editing while the request was under way.
+  if ($('title').value === changes.title) $('title').value = '';
+  if ($('state').value === changes.status) $('state').value = '';
+
   $('notice').textContent = 'Saved.';
 };
 
