@@ -180,8 +180,11 @@ func TestIntegrationRecipesOfTheStreamsGuide(t *testing.T) {
 	_, _ = fmt.Fprint(chunks, " <world>")
 	shows("Hello <world>", true)
 
+	p.run(`getSelection().setBaseAndExtent(answer.firstChild, 0, answer.firstChild, 5)`)
+	_, _ = fmt.Fprint(chunks, "!")
 	_ = chunks.Close()
-	shows("Hello <world>", false)
+	shows("Hello <world>!", false)
+	p.await("the selection", `String(getSelection()) === "Hello"`)
 
 	if err := backend.Wait(); err != nil {
 		t.Error(err)
