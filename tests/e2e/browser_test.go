@@ -245,9 +245,22 @@ func TestIntegrationLogOutInABrowser(t *testing.T) {
 		p.await("the log-in form", user("alice")+`.querySelector(".login").checkVisibility()`)
 	}
 	page.awaitState("bob", "open")
+
+	// Neither a reload of the other tab nor a new window logs her in again.
+	page.reloadDemo()
+	third := b.open("/")
+	for _, p := range []*tab{page, third} {
+		p.awaitState("bob", "open")
+		p.awaitState("alice", "closed")
+	}
+
 	page.run(user("alice") + `.querySelector(".login").requestSubmit()`)
 	page.awaitState("alice", "open")
 	page.awaitItem("alice", "one")
+
+	second.await("word of the login", `!location.search.includes("out0")`)
+	second.reloadDemo()
+	second.awaitState("alice", "open")
 }
 
 // TestIntegrationDisturbancesOfTheDemo presses each of its buttons.

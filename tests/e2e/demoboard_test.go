@@ -2,7 +2,10 @@ package e2e
 
 import (
 	"fmt"
+	"net/url"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 
 	"herald/internal/testing/gatewaytest"
 )
@@ -34,7 +37,9 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	g := gatewaytest.Start(t, "HERALD_API_KEYS=demo:"+gatewaytest.Key)
 
 	const id = "<b>o'n"
-	p := startBrowser(t, g).openDemo(id)
+	b := startBrowser(t, g)
+	p := b.openFocused(g.URL + "/demo/as/" + url.PathEscape(id) + "/")
+	p.awaitState("bob", "open")
 	p.emulate("light", 1200)
 
 	const liveCode = `performance.getEntriesByType("resource").filter(({name}) => /\/(board|live)\.js$/.test(new URL(name).pathname)).length`
@@ -47,9 +52,13 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 		p.awaitBoardViewers(who, id+",bob")
 	}
 
+	// An update leaves the focused card in place, and does not scroll back to it.
+	p.run(`window.card = ` + pane("bob") + `.querySelectorAll("button")[1]; card.focus(); scrollTo(0, 1e6)`)
 	p.moveCard(id, "Pricing page")
 	p.moveCard(id, "Launch post")
 	p.awaitCards("bob", "Help articles|Pricing page|New logo,Launch post")
+	p.await("the focus and the position", `document.activeElement === card && card.getBoundingClientRect().bottom < 0`)
+	p.run(`scrollTo(0, 0)`)
 	p.runShown(`"seq":`)
 	p.awaitUnread("bob", 0)
 	p.checkLayout("demo-board", "light", 1200)
@@ -71,8 +80,17 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 	p.awaitCards("bob", "")
 	p.checkLayout("demo-board-denied", "dark", 1200)
 
+	// Another window knows of the denial, and follows its end.
+	second := b.openFocused(g.URL + "/demo/as/" + url.PathEscape(id) + "/?live=board")
+	second.await("the denial", textOf("live-action")+` === "Allow bob" && `+pane("bob")+`.innerText.includes("bob has no access")`)
+	second.await("a grant without Bob", textOf("requests")+`.includes('"allow"') && !`+textOf("requests")+`.includes("bob")`)
+
 	p.do(click("live-action"))
-	p.awaitCards("bob", "|Pricing page,Help articles,New logo|Launch post")
+	for _, window := range []*tab{p, second} {
+		window.awaitCards("bob", "|Pricing page,Help articles,New logo|Launch post")
+		window.await("the button", textOf("live-action")+` === "Deny bob"`)
+	}
+	second.do(chromedp.Navigate("about:blank"))
 
 	// A terminal can send any JSON, and the board opens a second time with it.
 	p.do(click("price"))
@@ -84,6 +102,11 @@ func TestIntegrationLiveBoardOfTheDemo(t *testing.T) {
 		.every(({top, bottom}) => top >= 0 && bottom <= innerHeight)`)
 	p.awaitBoardViewers("bob", id+",bob")
 	p.checkLayout("demo-board-phone", "light", 320)
+
+	for _, width := range []int64{320, 390} {
+		p.emulate("light", width)
+		p.await("cards that cut nothing off", `[...document.querySelectorAll(".card")].every((e) => e.scrollWidth <= e.clientWidth)`)
+	}
 
 	p.run(user("bob") + `.querySelector(".logout").click()`)
 	p.await("the logout", pane("bob")+`.innerText.includes("bob is logged out")`)

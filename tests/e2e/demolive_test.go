@@ -45,9 +45,11 @@ func TestIntegrationStreamedAnswerOfTheDemo(t *testing.T) {
 
 	p.run(`document.getElementById("cut").click()`)
 	p.await("that the page is offline", pane("alice")+`.innerText.includes("offline")`)
+	p.run(`getSelection().selectAllChildren(` + pane("bob") + `.querySelector(".answer"))`)
 	p.run(`window.drafts = []; new MutationObserver(() => drafts.push(` + answerOf("bob") + `)).observe(` + pane("bob") + `, {subtree: true, childList: true}); release()`)
 	p.await("the end", pane("bob")+`.innerText.includes("Complete")`)
 	p.await("no word lost or repeated", `drafts.every((draft) => `+answerOf("bob")+`.startsWith(draft))`)
+	p.await("the selection", `String(getSelection()) === `+beginning)
 	p.checkLayout("demo-answer-offline", "dark", 1200)
 
 	p.run(`document.getElementById("cut").click()`)

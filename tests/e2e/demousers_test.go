@@ -92,8 +92,12 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	p.run(`for (const detail of [1, 2]) document.getElementById("cut").dispatchEvent(new MouseEvent("click", {detail, bubbles: true}))`)
 	p.awaitState("alice", "waiting")
 	first.await("the other tab's button", textOf("cut")+` === "Mend the network"`)
+	first.reloadDemo()
+	first.awaitState("alice", "waiting")
+	first.await("the button after a reload", textOf("cut")+` === "Mend the network"`)
 	p.do(click("cut"))
 	p.awaitState("alice", "open")
+	first.awaitState("alice", "open")
 
 	p.switchTo("app", "globex") // which must survive the reload
 	p.play("comments", 5)
@@ -111,6 +115,8 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	p.do(chromedp.EmulateViewport(1280, 800))
 	p.picture("demo-comments.png")
 
+	checkCardShowsWhatItReads(p)
+
 	g.Kill()
 	p.awaitState("alice", "waiting")
 	p.do(click("tabs"))
@@ -119,5 +125,32 @@ func TestIntegrationDemoShowsOnlyWhatIsStored(t *testing.T) {
 	p.commentOnCard("Lost")
 	p.await("the error", textOf("task-error")+`.includes("can’t be reached")`)
 	p.await("the draft", `document.getElementById("task-text").value === "Lost"`)
-	p.awaitComments(6, "alice: Thanks")
+	p.awaitComments(8, "Only a title")
+}
+
+// checkCardShowsWhatItReads adds two comments to Alice's open card, which has six.
+func checkCardShowsWhatItReads(p *tab) {
+	p.t.Helper()
+
+	publish := func(message string) {
+		p.run(`void fetch("/demo/as/bob/notify", {method: "POST", headers: {"Content-Type": "application/json"},
+			body: JSON.stringify({userId: "alice", workspace: "demo-globex", about: "task:post", message: ` + message + `})})`)
+	}
+
+	const list = `document.getElementById("task-comments")`
+	p.run(`getSelection().selectAllChildren(` + list + `.firstChild); window.selected = String(getSelection())`)
+
+	publish(`{text: "A long comment. ".repeat(100)}`)
+	p.awaitComments(7, "A long comment.")
+	publish(`{title: "Only a title"}`)
+	p.awaitComments(8, "Only a title")
+
+	p.await("the selection", `selected !== "" && String(getSelection()) === selected`)
+	p.await("the newest comment in sight", list+`.lastChild.getBoundingClientRect().top < `+list+`.getBoundingClientRect().bottom`)
+
+	const viewing = `document.querySelector("#app herald-inbox").viewing`
+	p.do(click("digest"))
+	p.await("that a covered card is not viewed", visible("mail")+` && !`+viewing)
+	p.do(click("mail-close"))
+	p.await("that the card is viewed again", viewing+` === "task:post"`)
 }

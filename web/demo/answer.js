@@ -3,6 +3,7 @@
 // The page also plays the backend, so a reload interrupts the writer. It continues at the end of the stored list, and
 // each word's ID keeps a second tab from adding that word again.
 import {Pane} from './pane.js';
+import {showText} from './redraw.js';
 import {keepInAddress} from './scenes.js';
 
 const TEXT = 'Each word of this answer is one append. Herald keeps the words in a list, so a page that reloads gets the '
@@ -64,7 +65,7 @@ export default class Answer {
   #show({content, note}, about, {messages}) {
     const complete = messages[0] === TEXT;
 
-    content.textContent = messages.filter((message) => typeof message === 'string').join('');
+    showText(content, messages.filter((message) => typeof message === 'string').join(''));
     note.textContent = complete ? 'Complete, as one plain update.' : `${messages.length} of ${WORDS.length} words`;
 
     this.#complete ||= complete;

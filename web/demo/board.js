@@ -1,5 +1,7 @@
 // The demo's live board, which both users watch side by side.
+import {Denials} from './denials.js';
 import {element, Pane} from './pane.js';
+import {showList} from './redraw.js';
 
 const ABOUT = 'demo:board';
 const COLUMNS = {todo: 'To do', doing: 'Doing', done: 'Done'};
@@ -34,45 +36,61 @@ export default class Board {
   panes;
 
   #stage;
-  #allowed = [true, true]; // by the app, for each user
+  #denials;
+  #allowed = /** @type {boolean[]|undefined} */ (undefined); // by the app, for each user, once that is known
   #cards = FIRST_CARDS; // in place of a database
   #moves = Promise.resolve();
 
   /** @param {import('./pane.js').LiveStage} stage */
   constructor(stage) {
     this.#stage = stage;
+    this.#denials = new Denials(stage, () => this.#followDenials());
     this.panes = stage.users.map((user) => new Pane(user, 'columns'));
 
     for (const {note} of this.panes) note.role = 'status';
   }
 
-  get action() { return `${this.#allowed[1] ? 'Deny' : 'Allow'} ${this.#stage.users[1].id}`; }
+  get action() {
+    const [, {id}] = this.#stage.users;
+    return `${this.#denials.has(id) ? 'Allow' : 'Deny'} ${id}`;
+  }
 
-  async start() {
-    const {users, postAndShow} = this.#stage;
+  /** The panes begin to watch once it is known who is denied. */
+  start() {
+    for (const pane of this.panes) pane.followUser();
 
-    try {
-      await postAndShow('live/access', grant(...users.map(({id}) => id)));
-    } finally {
-      for (const index of users.keys()) this.#watch(index); // without the grant, each page asks for its own
-    }
+    return this.#denials.watch();
   }
 
   /** Denies the second user, or allows them again. */
   async act() {
     const {users: [, {id}], postAndShow} = this.#stage;
-    const allow = !this.#allowed[1];
-    this.#allowed[1] = allow; // first, because the pane may hear of a denial before the response arrives
+    const allow = this.#denials.has(id);
+    await this.#denials.set(id, !allow); // first, because a pane that is denied asks for a new grant
 
-    try {
-      if (allow) await postAndShow('live/access', grant(id), 'With a new grant, the page catches up.');
-      else await postAndShow('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
-    } catch (err) {
-      this.#allowed[1] = !allow;
-      throw err;
+    if (allow) await postAndShow('live/access', grant(id), 'With a new grant, the page catches up.');
+    else await postAndShow('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
+  }
+
+  close() {
+    this.#denials.close();
+  }
+
+  async #followDenials() {
+    const {users, postAndShow, showButton, fail} = this.#stage;
+    const before = this.#allowed;
+    const allowed = users.map(({id}) => !this.#denials.has(id));
+
+    this.#allowed = allowed;
+    showButton();
+
+    // If this grant fails, each pane asks for its own.
+    const ids = users.filter((_, index) => allowed[index]).map(({id}) => id);
+    if (!before && ids.length) await postAndShow('live/access', grant(...ids)).catch(fail);
+
+    for (const index of users.keys()) {
+      if (!before || (allowed[index] && !before[index])) this.#watch(index);
     }
-
-    if (allow) this.#watch(1);
   }
 
   /** @param {number} index of a user */
@@ -81,8 +99,8 @@ export default class Board {
     const {id} = this.#stage.users[index];
 
     pane.watch(ABOUT, (update) => this.#show(pane, update), {
-      renew: () => this.#allowed[index] && this.#stage.post('live/access', grant(id)),
-      denied: () => pane.clear(this.#allowed[index] ? 'Herald refuses new grants for ten seconds after a denial.' : `${id} has no access, and gets no more updates.`),
+      renew: () => !this.#denials.has(id) && this.#stage.post('live/access', grant(id)),
+      denied: () => pane.clear(this.#denials.has(id) ? `${id} has no access, and gets no more updates.` : 'Herald refuses new grants for ten seconds after a denial.'),
       viewers: (/** @type {{users: string[]}} */ {users}) => {
         pane.viewers.replaceChildren('Viewing: ', ...users.flatMap((viewer) => [element('span', {className: 'face'}, viewer), ' ']));
       },
@@ -92,14 +110,22 @@ export default class Board {
   /** @param {Pane} pane @param {{message: unknown, missed: boolean}} update */
   #show({content, note}, {message, missed}) {
     const caughtUp = missed && content.hasChildNodes();
-    const focused = content.querySelector(':focus')?.textContent;
+    const focused = content.contains(document.activeElement) ? document.activeElement : null;
+
+    if (!content.hasChildNodes()) {
+      content.append(...Object.values(COLUMNS).map((name) => element('div', {}, element('h4', {}, name), element('div', {}))));
+    }
 
     this.#cards = cardsOf(message);
-    content.replaceChildren(...Object.entries(COLUMNS).map(([column, name]) => (
-      element('div', {}, element('h4', {}, name), ...this.#cards[column].map((title) => this.#card(column, title))))));
+    for (const [index, column] of Object.keys(COLUMNS).entries()) {
+      showList(content.querySelectorAll('h4 + div')[index], this.#cards[column], (title) => this.#card(column, title));
+    }
     note.textContent = caughtUp ? 'This is the newest board. The page may have skipped updates.' : '';
 
-    [...content.querySelectorAll('button')].find((card) => card.textContent === focused)?.focus();
+    // The focus follows a card that has moved.
+    if (focused && focused !== document.activeElement) {
+      [...content.querySelectorAll('button')].find((card) => card.textContent === focused.textContent)?.focus({preventScroll: true});
+    }
   }
 
   /** @param {string} column @param {string} title */

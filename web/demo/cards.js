@@ -3,6 +3,7 @@
 //
 // The demo has no database. A card shows the comments in its user's inbox, that user's own in the other one's inbox,
 // and those that this page has posted, which a mute may have kept out of both.
+import {showList} from './redraw.js';
 import {avatarOf, emailPerTask, link} from './scenes.js';
 
 /**
@@ -13,9 +14,10 @@ import {avatarOf, emailPerTask, link} from './scenes.js';
  * @property {(explanation: string, body: object) => Promise<unknown>} publish shows a request, and sends it; rejects if that fails
  * @property {(button: Element, work: () => Promise<void>) => Promise<void>} busy runs one request of a button at a time
  *
- * @typedef {{id?: number, ref?: string, ts: number, message: any}} Comment
+ * @typedef {{id?: number, ref?: string, about?: string, workspace?: string, ts: number, message: any}} Comment
  */
 
+const MAX_COMMENTS = 100; // in one page of an inbox
 const REPLIES = ['I will take this one.', 'Could you have a look?', 'Done, apart from the tests.'];
 
 /** @param {string} id */
@@ -26,6 +28,9 @@ const aboutOf = (card) => `task:${card.id}`;
 
 /** @param {Element} card */
 const titleOf = (card) => card.querySelector('b')?.textContent ?? '';
+
+/** @param {any} message can be any JSON, because a terminal can send one too */
+const textOf = (message) => String(message?.text ?? message?.title ?? JSON.stringify(message));
 
 /** @param {Error} err */
 function showError(err) {
@@ -59,6 +64,9 @@ export class Cards {
     this.#on($('task-reply'), 'click', (card) => this.#reply(card));
     this.#on($('task-mute'), 'click', (card) => this.#toggleMute(card));
     this.#on($('task-form'), 'submit', (card) => this.#submit(card));
+
+    const dialogs = new MutationObserver(() => this.#view());
+    for (const dialog of document.querySelectorAll('dialog')) dialogs.observe(dialog, {attributeFilter: ['open']});
   }
 
   /**
@@ -78,7 +86,23 @@ export class Cards {
   connect(herald) {
     herald.on('open', () => this.#follow());
     herald.on('frame', (/** @type {{type: string}} */ {type}) => type === 'mute' && this.load());
-    herald.on('notification', (/** @type {{about?: string}} */ {about}) => this.#open && about === aboutOf(this.#open) && this.load(), () => false);
+    herald.on('notification', (/** @type {Comment} */ notification) => this.#receive(notification), () => false);
+  }
+
+  /** Shows a comment at once, because it becomes read even if loading the card fails. @param {Comment} comment */
+  #receive(comment) {
+    const {about, workspace = this.#app.workspace()} = comment;
+    if (!this.#open || about !== aboutOf(this.#open) || workspace !== this.#app.workspace()) return;
+
+    this.#received.push(comment);
+    this.#drawComments();
+    this.load();
+  }
+
+  /** Lets the open card's notifications become read, unless a dialog covers it. */
+  #view() {
+    const covered = document.querySelector('dialog[open]');
+    this.#app.view(this.#open && !covered ? aboutOf(this.#open) : '');
   }
 
   /** Shows the board again. */
@@ -98,7 +122,7 @@ export class Cards {
     }
 
     this.#open = card;
-    this.#app.view(card ? aboutOf(card) : '');
+    this.#view();
 
     $('task').hidden = !card;
     $('task-title').textContent = card ? titleOf(card) : '';
@@ -115,9 +139,13 @@ export class Cards {
   #drawComments() {
     const posted = this.#posted.filter(({key}) => this.#open && key === this.#keyOf(this.#open));
     const byRef = new Map([...posted, ...this.#received].map((comment) => [comment.ref ?? comment.id, comment]));
-    const lines = [...byRef.values()].sort((a, b) => a.ts - b.ts).flatMap(({message}) => message?.text ?? []);
+    const lines = [...byRef.values()].sort((a, b) => a.ts - b.ts).map(({message}) => textOf(message));
 
-    $('task-comments').replaceChildren(...lines.map((line) => Object.assign(document.createElement('li'), {textContent: line})));
+    const list = $('task-comments');
+    const wasAtEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 2;
+
+    showList(list, lines, (line) => Object.assign(document.createElement('li'), {textContent: line}));
+    if (wasAtEnd) list.scrollTop = list.scrollHeight;
   }
 
   /** Fetches the open card's comments, and whether it is muted. */
@@ -127,8 +155,9 @@ export class Cards {
 
     const {id, herald, other} = this.#app.user();
     const query = {about: aboutOf(this.#open), workspace: this.#app.workspace()};
-    const sent = other.loggedIn ? other.herald.inbox(query).catch(showError) : undefined;
-    const pages = await Promise.all([herald.inbox(query), herald.mutes(query), sent]).catch(showError);
+    const page = {...query, limit: MAX_COMMENTS};
+    const sent = other.loggedIn ? other.herald.inbox(page).catch(showError) : undefined;
+    const pages = await Promise.all([herald.inbox(page), herald.mutes(query), sent]).catch(showError);
     if (!pages || load !== this.#loads) return;
 
     const own = pages[2]?.items.filter((/** @type {Comment} */ {message}) => String(message?.text).startsWith(`${id}: `)) ?? [];

@@ -5,6 +5,7 @@ import {Herald} from '/herald.js';
 import '/inbox.js';
 import {Arrivals} from './arrivals.js';
 import {Cards} from './cards.js';
+import {choose, followChoices, isChosen} from './choices.js';
 import '/assets/doubleclick.js';
 import {curl, format, keepInAddress, notificationPath, phrase, scenes} from './scenes.js';
 import {Switcher} from './switcher.js';
@@ -15,8 +16,14 @@ const TRIES = 10;
 const LINES = 60; // kept of the wire's log
 const FRAMES = 3;
 const BREAK = 1_000; // ms
+const REVOKED = 4002; // the close code after a logout
 
 const $ = (id) => document.getElementById(id);
+/** @param {string} id of a user */
+const loggedOutChoice = (id) => `logged out ${id}`;
+/** @param {string} id of a user */
+const cutChoice = (id) => `cut ${id}`;
+
 const demo = document.body.dataset.demo === 'on';
 const showsLivePages = new URLSearchParams(location.search).has('live');
 const FIRST_ABOUT = $('about').textContent;
@@ -81,7 +88,7 @@ function log(who, way, frame) {
 }
 
 const realFetch = fetch;
-const cutPaths = new Set(); // of users whose network is cut
+let cutPaths = new Set(); // of this page's users whose network is cut
 globalThis.fetch = (url, init) => {
   const {pathname} = new URL(url, location.href);
   return [...cutPaths].some((path) => pathname.startsWith(path)) ? Promise.reject(new TypeError('The network is cut.')) : realFetch(url, init);
@@ -161,19 +168,12 @@ class User {
       keepInAddress('with', this === users[0] ? this.other.id : answer.userId);
     }
 
+    this.id = answer.userId;
     this.path = answer.path;
+    choose(loggedOutChoice(this.id), false);
+    applyChoices();
     this.connect(answer.userId, `${answer.path}ws`);
-    this.remember({loggedOut: false});
     if (this === users[0] && !showsLivePages && !$('requests').hasChildNodes()) showFirstRequest();
-  }
-
-  /**
-   * Keeps a reload from undoing a logout.
-   *
-   * @param {{loggedOut: boolean}} state
-   */
-  remember({loggedOut}) {
-    keepInAddress(`out${users.indexOf(this)}`, loggedOut ? '1' : '');
   }
 
   // Removes what the user has written or received, because the next person at this page may be someone else.
@@ -181,7 +181,7 @@ class User {
     this.$('.send').reset();
     this.cards?.close();
     this.flooded();
-    if (cutPaths.has(this.path)) setNetwork(this.path, false);
+    if (cutPaths.has(this.path)) choose(cutChoice(this.id), false);
     if (this === users[0] && $('frames').hasChildNodes()) openTabs();
 
     line = {};
@@ -226,7 +226,7 @@ class User {
 
   get other() { return users.find((user) => user !== this); }
 
-  show({state, reason = ''}) {
+  show({state, reason = '', code = 0}) {
     const pill = this.$('.pill');
     pill.dataset.state = state;
     if (state === 'open') this.$('.error').textContent = '';
@@ -238,6 +238,7 @@ class User {
     this.$('.send').hidden = out || !demo;
     if (!out) return;
 
+    if (code === REVOKED) choose(loggedOutChoice(this.id), true); // perhaps in another browser
     this.$('.login input').value = this.id;
     this.forget();
   }
@@ -254,7 +255,7 @@ class User {
     if (!this.path) return location.reload();
 
     await call('DELETE', `${this.path}sessions`);
-    this.remember({loggedOut: true});
+    choose(loggedOutChoice(this.id), true);
   }
 
   // Sends half of the 1,000 to the other user.
@@ -486,6 +487,7 @@ async function openLivePage() {
       if (explanation && page === livePage) list = present('', explanation);
       return request(list, 'POST', path, body, `POST /${path}`);
     },
+    showButton,
     fail,
   });
 
@@ -501,7 +503,11 @@ function showLivePage(page) {
 
   $('live-hint').textContent = page?.hint;
   $('live-body').replaceChildren(...page?.panes.map(({node}) => node) ?? []);
-  Object.assign($('live-action'), {textContent: page?.action, hidden: !page});
+  showButton();
+}
+
+function showButton() {
+  Object.assign($('live-action'), {textContent: livePage?.action, hidden: !livePage});
 }
 
 function offerLivePages() {
@@ -517,10 +523,7 @@ function offerLivePages() {
     }));
   }
 
-  $('live-action').addEventListener('click', () => busy($('live-action'), async () => {
-    await livePage.act().catch(fail);
-    $('live-action').textContent = livePage?.action;
-  }));
+  $('live-action').addEventListener('click', () => busy($('live-action'), () => livePage.act().catch(fail)));
 }
 
 // The links between the demo's two parts keep its current users.
@@ -541,18 +544,18 @@ function offerViews() {
 
 // --- Disturbances ---
 
-// Any tab of this browser may hold a user's connection, so the network is cut in all of them.
-const otherTabs = new BroadcastChannel('demo-network');
+// Applies the choices that all tabs share. Any of them may hold a user's connection, so all must cut the network.
+function applyChoices() {
+  // The address keeps a reload of the only tab from undoing a logout.
+  for (const [i, {id}] of users.entries()) keepInAddress(`out${i}`, isChosen(loggedOutChoice(id)) ? '1' : '');
 
-/** @param {string} path of a user @param {boolean} off */
-function setNetwork(path, off) {
-  if (off) cutPaths.add(path);
-  else cutPaths.delete(path);
+  const before = cutPaths;
+  cutPaths = new Set(users.filter(({id, path}) => path && isChosen(cutChoice(id))).map(({path}) => path));
 
   // The client asks whether the gateway is there, and finds out for whom it is not.
-  dispatchEvent(new Event(off ? 'offline' : 'online'));
-  if (path !== users[0].path) return;
+  if (cutPaths.size !== before.size) dispatchEvent(new Event(cutPaths.size > before.size ? 'offline' : 'online'));
 
+  const off = cutPaths.has(users[0].path);
   $('cut').setAttribute('aria-pressed', String(off));
   $('cut').textContent = off ? 'Mend the network' : 'Cut the network';
 }
@@ -560,8 +563,7 @@ function setNetwork(path, off) {
 function cut() {
   const [user] = users;
   const off = !cutPaths.has(user.path);
-  setNetwork(user.path, off);
-  otherTabs.postMessage({path: user.path, off});
+  choose(cutChoice(user.id), off);
   tell(off
     ? `${user.id} is offline. Send something, then mend the network.`
     : `${user.id} is back. What was missed arrives now, and nothing arrives twice.`);
@@ -635,7 +637,6 @@ async function start() {
   const logins = firstLogins();
   users.push(new User($('app')), new User());
   users.forEach((user, i) => user.name(logins[i].id));
-  otherTabs.addEventListener('message', ({data}) => setNetwork(data.path, data.off));
   for (const link of document.querySelectorAll('.top a:not(#dashboard, .views a)')) link.addEventListener('click', () => keepUsers(link));
   offerViews();
   offerScenes();
@@ -645,8 +646,15 @@ async function start() {
   for (const [id, work] of Object.entries({cut, tabs: openTabs, flood})) {
     $(id).addEventListener('click', () => (users[0].loggedIn ? busy($(id), work) : tell('Log in first.')));
   }
-  for (const [i, user] of users.entries()) {
-    if (logins[i].loggedOut) {
+
+  await followChoices(applyChoices);
+  for (const {id, loggedOut} of logins) {
+    if (loggedOut) choose(loggedOutChoice(id), true);
+  }
+  applyChoices();
+
+  for (const user of users) {
+    if (isChosen(loggedOutChoice(user.id))) {
       user.show({state: 'closed'});
       continue;
     }

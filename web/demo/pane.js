@@ -9,6 +9,7 @@
  * @property {(path: string, body: object) => Promise<any>} post calls the HTTP API
  * @property {(path: string, body: object, explanation?: string) => Promise<any>} postAndShow also lists the request. With
  *   an explanation, it replaces the earlier ones.
+ * @property {() => void} showButton updates the page's button after its `action` has changed
  * @property {(error: Error) => void} fail
  *
  * @typedef {object} LivePage
@@ -41,7 +42,7 @@ export class Pane {
 
   #user;
   #offline = element('span', {className: 'pill', hidden: true}, 'offline');
-  #stop = () => {};
+  #stops = /** @type {(() => void)[]} */ ([]);
   #closed = false;
 
   /** @param {User} user @param {string} className of the content */
@@ -54,6 +55,26 @@ export class Pane {
     this.node.append(element('header', {}, element('h3', {}, title), this.#offline, this.viewers), this.content, this.note);
   }
 
+  /** Ends the previous watch, and shows when the user is offline or logged out. Returns whether the pane can watch. */
+  followUser() {
+    const {id, herald} = this.#user;
+    if (this.#closed) return false;
+
+    this.#stop();
+
+    const loggedOut = () => this.clear(`${id} is logged out.`);
+    if (!herald || herald.state === 'closed') {
+      loggedOut();
+      return false;
+    }
+
+    const showState = () => { this.#offline.hidden = herald.state !== 'waiting'; };
+    showState();
+
+    this.#stops.push(herald.on('clear', loggedOut), herald.on('state', showState));
+    return true;
+  }
+
   /**
    * Takes the arguments of `herald.live()`, and ends the previous watch.
    *
@@ -62,19 +83,11 @@ export class Pane {
    * @param {object} [options]
    */
   watch(about, handler, options) {
-    const {id, herald} = this.#user;
-    if (this.#closed) return;
+    if (this.followUser()) this.#stops.push(this.#user.herald.live(about, handler, options));
+  }
 
-    this.#stop();
-
-    const loggedOut = () => this.clear(`${id} is logged out.`);
-    if (!herald || herald.state === 'closed') return loggedOut();
-
-    const showState = () => { this.#offline.hidden = herald.state !== 'waiting'; };
-    showState();
-
-    const stops = [herald.on('clear', loggedOut), herald.on('state', showState), herald.live(about, handler, options)];
-    this.#stop = () => stops.forEach((stop) => stop());
+  #stop() {
+    for (const stop of this.#stops.splice(0)) stop();
   }
 
   /** @param {string} reason */
