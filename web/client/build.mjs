@@ -79,7 +79,7 @@ const textsOnce = {name: 'texts once', setup({onLoad}) {
 /** Members that the client's or the inbox's classes share with each other. No page, message or other bundle uses them, so they get short names. */
 const internal = [
   'checkLogout', 'closeAs', 'echoReturned', 'echoSent', 'forgetToken', 'forgetUser', 'heardAny', 'highestId', 'noteLogout', 'pinToken',
-  'postMarks', 'saveLater', 'sessionEnded', 'setStatus', 'statusChanged', 'stopSharing', 'tookLead', 'visibleAt',
+  'saveLater', 'sessionEnded', 'setStatus', 'statusChanged', 'stopSharing', 'tookLead', 'visibleAt',
   'acks', 'confirmed', 'received', 'recover', 'relay', 'renews', 'resend', 'revisions', 'toaster', 'transition', 'transports', 'undecided',
   'accept', 'expect', 'guess', 'phase', 'thaw', 'wake', 'outdated', 'snapshot',
   'articles', 'hasUnread', 'heard', 'login', 'marked', 'toasted',
@@ -100,7 +100,7 @@ const internalToClient = [
   'base', 'rest', 'check', 'extend', 'jwt', 'mismatch', 'permit', 'show', 'user', 'renew', 'renewal',
   'carry', 'channel', 'tabGroup', 'hasConnection', 'link', 'liveCalls', 'liveModule', 'loadLive', 'openedAt', 'readUpTo', 'role', 'shownUser', 'socket', 'supply', 'sync',
   'advance', 'asked', 'askedAt', 'attempts', 'blank', 'dueAt', 'grantEnd', 'holdBack', 'inBackground', 'notBefore', 'refetches', 'renewable', 'renewAt',
-  'retryAt', 'showLife', 'stale', 'wish',
+  'retryAt', 'showLife', 'stale', 'wish', 'within',
   'ask', 'changed', 'doubt', 'leads', 'visible', // these are quoted where other tabs or the gateway read them
 ];
 

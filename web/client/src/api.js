@@ -3,6 +3,7 @@ import {failure} from './failure.js';
 import {checked, expiry, trimmed} from './token.js';
 
 const MIN_TOKEN_LIFE = 30_000; // ms; a token that expires sooner is fetched again
+const TOKEN_TIME = 15_000; // ms that a request waits for the token function
 const SHARE_TIME = 5_000; // ms in which requests wait for the connection's call of the token function
 
 const userChanged = () => failure('The user has changed.', 401);
@@ -82,9 +83,13 @@ export class Api {
   async authorized(send) {
     const {logins} = this;
     const kept = this.jwt;
-    const response = await send(this.permit(await this.token()));
+    const attempt = async (/** @type {boolean} */ fresh) => {
+      const token = await this.gateway.within(TOKEN_TIME, undefined, () => this.token(fresh));
+      return send(this.permit(token));
+    };
 
-    return response.status === 401 && kept && logins === this.logins ? send(this.permit(await this.token(true))) : response;
+    const response = await attempt(false);
+    return response.status === 401 && kept && logins === this.logins ? attempt(true) : response;
   }
 
   /**

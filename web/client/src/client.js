@@ -101,13 +101,13 @@ export class Client extends Emitter {
 
   /**
    * Marks a notification and all older ones as read, on all of the user's devices. If the client is offline, it sends
-   * the change when it reconnects.
+   * the change when it reconnects, even after a reload.
    *
    * @param {number} upTo The ID of the newest notification to mark.
    */
   read(upTo) {
     if (!Number.isSafeInteger(upTo) || upTo < 0) throw new TypeError('read: upTo must be a notification id');
-    this.#userTab.stream.read(upTo);
+    this.#userTab.stream.marks.advance('read', upTo);
   }
 
   /** Marks all of the user's notifications as read. */
@@ -123,13 +123,13 @@ export class Client extends Emitter {
 
   /**
    * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
-   * `true` or `false`. If the client is offline, it sends the change when it reconnects.
+   * `true` or `false`. If the client is offline, it sends the change when it reconnects, even after a reload.
    *
    * @param {number} id The notification's ID.
    * @param {{read?: boolean, archived?: boolean}} as
    * @returns {undefined}
    */
-  mark(id, {read, archived}) { this.#userTab.stream.mark(id, {read, archived}); }
+  mark(id, {read, archived}) { this.#userTab.stream.marks.mark(id, {read, archived}); }
 
   /**
    * Fetches one page of the user's stored notifications, and resolves to a `Page`. The newest notification comes first,

@@ -5,3 +5,10 @@
  * @param {number} status
  */
 export const failure = (message, status) => Object.assign(new Error(message), {status});
+
+/**
+ * Whether a request that has failed with an error may succeed later. An error of the network has no status.
+ *
+ * @param {any} error
+ */
+export const isTemporary = (error) => !(error?.status < 500) || [401, 408, 429].includes(error.status);

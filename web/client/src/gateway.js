@@ -100,7 +100,7 @@ export class Gateway {
    * @returns {Promise<Answer>}
    */
   ask(url, token, {ms = 10_000, signal, body, method, cache} = {}) {
-    return this.#within(ms, signal, async (within) => {
+    return this.within(ms, signal, async (within) => {
       const keepalive = !signal && Boolean(body || method); // a change outlives the page
       const res = await this.fetch(url, token, {signal: within, method, cache, keepalive, ...(body && {method: 'POST', body: JSON.stringify(body)})});
       return refusal(res, await res.text().then(parse).catch(() => null));
@@ -113,18 +113,20 @@ export class Gateway {
    * @param {number} ms
    */
   reach(ms) {
-    return this.#within(ms, undefined, (signal) =>
+    return this.within(ms, undefined, (signal) =>
       this.#env.fetch(`${this.base}/health/live`, {mode: 'no-cors', credentials: 'omit', cache: 'no-store', signal})).then(() => true, () => false);
   }
 
   /**
+   * Rejects if the work has not ended within ms.
+   *
    * @template T
    * @param {number} ms
    * @param {AbortSignal|undefined} signal
    * @param {(signal: AbortSignal) => Promise<T>} work
    * @returns {Promise<T>}
    */
-  #within(ms, signal, work) {
+  within(ms, signal, work) {
     const end = new AbortController();
     return new Promise((resolve, reject) => {
       const stop = () => {

@@ -1,69 +1,183 @@
 import {now} from './clock.js';
+import {isTemporary} from './failure.js';
 
 const RECENT = 30_000; // ms; a slow page load
+const CONFIRM_TIME = 10_000; // ms after which a mark that an open connection has not confirmed is posted
 
-/** What the user has read or marked, until the gateway has confirmed it. */
+/** @typedef {import('./outbox.js').Frame} Frame a `read`, `seen` or `state` frame */
+
+/**
+ * A newer frame replaces an older one with the same key.
+ *
+ * @param {Frame} frame
+ * @returns {number|string}
+ */
+const keyOf = (frame) => frame.id ?? frame.type;
+
+/**
+ * Sends what the user has read, seen or marked, and keeps it until the gateway has confirmed it. The browser's storage
+ * has a copy, which the user's tabs share. So the next connection sends it again, also if it is another page's.
+ */
 export class Marks {
-  #upTo = 0; // the highest read(); 0: none
+  #tab;
+  #pending = /** @type {Map<number|string, Frame>} */ (new Map()); // by keyOf
   #changedAt = 0; // now()
-  #byId = /** @type {Map<number, {read?: boolean, archived?: boolean}>} */ (new Map());
+  #timer = /** @type {any} */ (0);
+
+  /** @param {import('./tab.js').Tab} tab */
+  constructor(tab) { this.#tab = tab; }
 
   /**
-   * Returns the frame that reads up to an id.
+   * Moves the read position or the seen position.
    *
+   * @param {'read'|'seen'} type
    * @param {number} upTo
    */
-  read(upTo) {
-    this.#changedAt = now();
-    this.#upTo = Math.max(this.#upTo, upTo);
-    for (const [id, as] of this.#byId) if (id <= upTo && as.read === false) as.read = true;
-    return {type: 'read', upTo};
+  advance(type, upTo) {
+    for (const frame of this.#pending.values()) {
+      if (type === 'read' && frame.id <= upTo && frame.read === false) this.#keep({...frame, read: true});
+    }
+
+    this.#keep({type, upTo: Math.max(upTo, this.#pending.get(type)?.upTo ?? 0)});
+    this.#tab.send({type, upTo});
   }
 
   /**
-   * Returns the frame that marks one notification.
-   *
    * @param {number} id
    * @param {{read?: boolean, archived?: boolean}} as
    */
   mark(id, {read, archived}) {
-    const as = {...this.#byId.get(id), ...(read !== undefined && {read}), ...(archived !== undefined && {archived})};
-    this.#byId.set(id, as);
-    this.#changedAt = now();
-    return {type: 'state', id, ...as};
+    const frame = {type: 'state', id, ...this.#pending.get(id), ...(read !== undefined && {read}), ...(archived !== undefined && {archived})};
+
+    this.#keep(frame);
+    this.#tab.send(frame);
   }
 
   /**
-   * Returns the frames for a new connection.
+   * Sends what earlier connections and pages may have lost.
    *
-   * @param {number} read its read position
+   * @param {import('./types.js').Hello} hello
    */
-  pending(read) {
-    const marks = [...this.#byId].map(([id, as]) => ({type: 'state', id, ...as}));
-    return this.#upTo > read ? [{type: 'read', upTo: this.#upTo}, ...marks] : marks;
+  resend({read, unseen}) {
+    for (const frame of this.#stored) this.#pending.set(keyOf(frame), frame);
+    this.#drop(({type, upTo}) => (type === 'read' && upTo <= read) || (type === 'seen' && !unseen));
+
+    for (const frame of this.#ordered) {
+      this.#keep(frame);
+      this.#tab.send(frame);
+    }
   }
 
   /**
-   * Returns the frames for a page that is being left. Long after the last mark, the cookie may be another user's.
-   *
-   * @param {number} read the gateway's read position
+   * The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page.
+   * Long after the last mark, the cookie may be another user's.
    */
-  recent(read) { return now() - this.#changedAt < RECENT ? this.pending(read) : []; }
+  leave() {
+    if (now() - this.#changedAt >= RECENT) return;
+
+    for (const frame of this.#ordered) this.#post(frame);
+  }
 
   /**
-   * Adds newer marks to the response to an older one, so that no list shows the old state in between.
+   * Takes a `state` frame, and returns it with the newer marks, so that no list shows the old state in between.
    *
-   * @param {any} frame a `state` frame
+   * @param {Frame} frame
    */
   marked(frame) {
-    const marked = {...frame, ...this.#byId.get(frame.id)};
-    if (marked.read === frame.read && marked.archived === frame.archived) this.#byId.delete(frame.id);
+    const marked = {...frame, ...this.#pending.get(frame.id)};
+    this.#drop(({id, read = frame.read, archived = frame.archived}) => id === frame.id && read === frame.read && archived === frame.archived);
+
     return marked;
   }
 
-  /** @param {number} upTo of a `read` frame, which is also the response to a mark that changes nothing */
-  confirmed(upTo) {
-    if (upTo >= this.#upTo) this.#upTo = 0;
-    this.#byId.clear();
+  /**
+   * @param {'read'|'seen'} type of the gateway's frame
+   * @param {number} position
+   * @param {boolean} [unchanged] it is the response to a mark that changes nothing, and does not say to which
+   */
+  confirmed(type, position, unchanged) {
+    const atEnd = position >= this.#tab.stream.highestId; // the gateway moves no position beyond the newest notification
+
+    this.#drop((frame) => {
+      if (frame.type !== 'state') return frame.type === type && (frame.upTo <= position || atEnd);
+
+      // The gateway may store a read mark by moving the position.
+      return unchanged || (type === 'read' && frame.id <= position && frame.read && frame.archived === undefined);
+    });
+  }
+
+  clear() { this.#drop(() => true); }
+
+  /** Starts or stops the wait for the confirmations. Call it when the connection's state has changed. */
+  plan() {
+    const {env, status} = this.#tab;
+
+    env.clearTimeout(this.#timer);
+    if (this.#pending.size && status.state === 'open') this.#timer = env.setTimeout(() => this.#postAll(), CONFIRM_TIME);
+  }
+
+  /** The positions come first, because a read position would undo a later mark as unread. */
+  get #ordered() { return [...this.#pending.values()].sort((a, b) => (a.id ?? 0) - (b.id ?? 0)); }
+
+  /** The connection may have lost a frame, or the gateway may have failed to store it. Only a request has a response that says so. */
+  async #postAll() {
+    for (const frame of this.#ordered) {
+      const current = this.#pending.get(keyOf(frame)) === frame;
+      if (current && !await this.#post(frame)) break;
+    }
+
+    this.plan();
+  }
+
+  /**
+   * Resolves to false if the frame has to be sent again.
+   *
+   * @param {Frame} frame
+   */
+  async #post(frame) {
+    const {type, ...body} = frame;
+    const done = await this.#tab.api.ask(`inbox/${type}`, {}, body).then(() => true, (error) => !isTemporary(error));
+    if (done) this.#drop((other) => JSON.stringify(other) === JSON.stringify(frame));
+
+    return done;
+  }
+
+  /** @param {Frame} frame */
+  #keep(frame) {
+    this.#pending.set(keyOf(frame), frame);
+    this.#changedAt = now();
+    this.#note(JSON.stringify([...this.#stored.filter((other) => keyOf(other) !== keyOf(frame)), frame]));
+    this.plan();
+  }
+
+  /** @param {(frame: Frame) => boolean} isDone */
+  #drop(isDone) {
+    for (const [key, frame] of this.#pending) {
+      if (isDone(frame)) this.#pending.delete(key);
+    }
+
+    const stored = this.#stored;
+    if (stored.some(isDone)) this.#note(JSON.stringify(stored.filter((frame) => !isDone(frame))));
+    if (!this.#pending.size) this.plan();
+  }
+
+  /** @returns {Frame[]} */
+  get #stored() {
+    try {
+      return [...JSON.parse(this.#note() || '[]')];
+    } catch {
+      return [];
+    }
+  }
+
+  /**
+   * Reads or writes the copy in the storage. After a logout, nothing there may name the user.
+   *
+   * @param {string} [value]
+   */
+  #note(value) {
+    const {store, login} = this.#tab;
+
+    return login.user && login.state !== 'ended' ? store?.note(`marks ${login.user}`, value) : undefined;
   }
 }

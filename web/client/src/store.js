@@ -54,7 +54,7 @@ export class Store {
   forget(user, mark) {
     if (mark) this.note(logoutOf(user), mark);
     for (const area of this.#areas) {
-      for (const name of [user, `toasted ${user}`, `due ${user}`]) put(area, `${this.#key} ${name}`);
+      for (const name of [user, `toasted ${user}`, `due ${user}`, `marks ${user}`]) put(area, `${this.#key} ${name}`);
       (async () => { if (await area.getItem(this.#key) === user) put(area, this.#key); })().catch(() => {});
     }
   }

@@ -23,10 +23,10 @@ export class Stream {
   readUpTo = 0; // as the gateway has confirmed it
   revisions = new Revisions();
   acks;
+  marks;
   counter;
 
   #tab;
-  #marks = new Marks();
   #newest = 0; // id
 
   /** @param {import('./tab.js').Tab} tab */
@@ -34,6 +34,7 @@ export class Stream {
     const {env, client} = tab;
     this.#tab = tab;
     this.acks = new Acks(tab, (frame) => tab.send(frame));
+    this.marks = new Marks(tab);
     this.counter = new Counts({
       env,
       changed: client.emit,
@@ -45,9 +46,6 @@ export class Stream {
   /** The highest id that this tab has heard of. */
   get highestId() { return Math.max(this.#newest, this.counter.last, this.last ?? 0); }
 
-  /** @param {number} upTo */
-  read(upTo) { this.#tab.send(this.#marks.read(upTo)); }
-
   /** @param {number} [upTo] default: everything */
   seen(upTo) {
     const newest = Math.max(this.#newest, this.counter.last);
@@ -55,33 +53,12 @@ export class Stream {
 
     this.acks.look();
     if (upTo >= newest) this.counter.set(this.counter.unread, 0); // otherwise the gateway's response has the count
-    this.#tab.send({type: 'seen', upTo});
-  }
-
-  /**
-   * @param {number} id
-   * @param {{read?: boolean, archived?: boolean}} as
-   */
-  mark(id, as) { this.#tab.send(this.#marks.mark(id, as)); }
-
-  /**
-   * Sends the acks and marks that the last connection may have lost.
-   *
-   * @param {import('./types.js').Hello} hello
-   */
-  resend(hello) {
-    this.acks.repeat();
-    for (const frame of this.#marks.pending(hello.read)) this.#tab.send(frame);
-  }
-
-  /** The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page. */
-  postMarks() {
-    for (const {type, ...body} of this.#marks.recent(this.readUpTo)) this.#tab.api.ask(`inbox/${type}`, {}, body).catch(() => {});
+    this.marks.advance('seen', upTo);
   }
 
   /** Drops what must not be sent or shown in the next user's name. */
   clear() {
-    this.#marks = new Marks();
+    this.marks.clear();
     this.acks.clear();
     this.revisions.clear();
   }
@@ -193,8 +170,9 @@ export class Stream {
 
   /** @param {import('./types.js').Read} read */
   #confirmed(read) {
+    const replayed = read.unread === undefined;
+    this.marks.confirmed('read', read.upTo, read.upTo <= this.readUpTo && !replayed);
     this.readUpTo = Math.max(this.readUpTo, read.upTo);
-    this.#marks.confirmed(read.upTo);
     this.counter.take(read);
     this.#tab.client.emit('read', read);
   }
@@ -208,9 +186,10 @@ export class Stream {
     }
 
     if (frame.type === 'missed') client.emit('missed', frame);
+    if (frame.type === 'seen') this.marks.confirmed('seen', frame.upTo);
 
     this.revisions.take(frame);
     this.counter.take(frame);
-    client.emit('frame', frame.type === 'state' ? this.#marks.marked(frame) : frame);
+    client.emit('frame', frame.type === 'state' ? this.marks.marked(frame) : frame);
   }
 }

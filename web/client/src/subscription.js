@@ -2,6 +2,8 @@
 import {locate} from './registration.js';
 import {subscriber} from './subscriber.js';
 
+const TIMEOUT = 10_000; // ms for a request
+
 /** @typedef {import('./types.js').Clear['request']} Requester */
 
 /**
@@ -11,7 +13,7 @@ import {subscriber} from './subscriber.js';
  * @param {object} [body]
  */
 export async function ask(request, path, method, body) {
-  const answer = await request(path, {method, body: body && JSON.stringify(body)});
+  const answer = await request(path, {method, body: body && JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT)});
   if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
   return answer;
 }

@@ -253,6 +253,7 @@ export class Tab {
 
     this.status = status;
     this.renewal.plan();
+    stream.marks.plan();
     this.tabGroup?.statusChanged();
     if (status.state === 'closed') stream.counter.stop();
     if (loginEvent) this.login.transition(loginEvent);
@@ -261,11 +262,12 @@ export class Tab {
     client.emit('state', status);
     if (this.status !== status || status.state !== 'open' || !hello) return;
 
+    stream.marks.resend(hello); // before the listeners add new ones
     client.emit('open', hello);
     if (this.status !== status || this.visitor) return;
 
     this.toaster.resume();
-    stream.resend(hello);
+    stream.acks.repeat();
     this.viewing.opened();
   }
 
@@ -431,7 +433,7 @@ export class Tab {
     if (this.tabGroup || this.status.state !== 'closed') this.phase = 'frozen';
     this.stream.acks.flush();
     this.#disconnect();
-    if (this.login.userId) this.stream.postMarks();
+    if (this.login.userId) this.stream.marks.leave();
   }
 
   #thaw() {
