@@ -10,7 +10,7 @@ const MINUTE = 60_000; // ms between updates of "3 min. ago"
 export class Binding {
   herald;
   list;
-  tally = /** @type {import('./tally.js').Tally|null|undefined} */ (undefined); // null: it is being loaded
+  tally = /** @type {import('./tally.js').Tally|null|undefined} */ (undefined); // null: its code is being loaded, or waits for another try
   pushSwitch = /** @type {import('./push-switch.js').PushSwitch|undefined} */ (undefined);
 
   pausedUntil = /** @type {string|undefined} */ (undefined);
@@ -23,7 +23,7 @@ export class Binding {
   #firstCount;
   #listed; // the view's scope when the list was last told, as JSON
 
-  /** Whether Web Push would work. `whenConnected`: the check failed without a connection, perhaps before the login. */
+  /** Whether Web Push would work. `whenConnected`: the check may have failed because of an outage, or before the login. */
   #pushCheck = /** @type {'due'|'started'|'whenConnected'} */ ('due');
 
   /**
@@ -51,6 +51,7 @@ export class Binding {
 
     this.#offs = [
       herald.on('open', notePause),
+      herald.on('state', ({state}) => { if (state === 'waiting' && this.#pushCheck === 'started' && !this.pushSwitch) this.#pushCheck = 'whenConnected'; }),
       herald.on('preferences', notePause),
       herald.on('clear', () => notePause({})),
       this.#firstCount.close,
@@ -76,6 +77,11 @@ export class Binding {
 
     clearTimeout(this.#clock);
     this.#clock = setTimeout(() => this.#closed || this.#tick(), left > 0 && left < MINUTE ? left : MINUTE);
+    this.#view.later();
+  }
+
+  #reloadTally() {
+    this.tally = undefined;
     this.#view.later();
   }
 
@@ -111,7 +117,13 @@ export class Binding {
    */
   unread(kinds) {
     if (this.tally?.loaded) return this.tally.unread(kinds);
-    return kinds ? 0 : this.#firstCount.unread;
+    if (kinds) return 0;
+
+    // Without the gateway, the listed ones are all that is known.
+    const {offline, items, readUpTo} = this.list.snapshot;
+    const listed = offline ? items.filter((n) => !n.archived && !(n.read ?? n.id <= readUpTo)) : [];
+
+    return this.#firstCount.unread || listed.length;
   }
 
   /** @param {boolean} wanted whether counts by workspace or kind are shown; most pages never run their code */
@@ -123,7 +135,8 @@ export class Binding {
       const loaded = await import('herald-client/tally').catch(reportError);
       if (this.#closed) return;
 
-      this.tally = loaded ? new loaded.Tally(this.herald, this.#view.later) : undefined;
+      if (loaded) this.tally = new loaded.Tally(this.herald, this.#view.later);
+      else this.#view.retry(() => this.#reloadTally());
     }
 
     this.tally?.follow(this.#view.host.workspace, wanted);
@@ -142,9 +155,17 @@ export class Binding {
     if (!due || !needed || worker === 'off') return;
 
     this.#pushCheck = 'started';
-    const loaded = await view.onDemand();
+    const loaded = await view.onDemand().catch(() => undefined);
+    if (!loaded) {
+      view.retry(() => {
+        this.#pushCheck = 'due';
+        view.later();
+      });
+      return;
+    }
+
     const pushSwitch = await loaded.pushSwitch(this.herald, worker, view.presenter.text);
-    if (this.#closed) return;
+    if (this.#closed || this.pushSwitch) return;
 
     if (pushSwitch) {
       this.pushSwitch = pushSwitch;

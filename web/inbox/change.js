@@ -1,5 +1,6 @@
 // Changes the marks of many notifications, and keeps the ids whose mark it has changed, so that an undo restores
 // exactly those. It never touches an id above the newest one that the list had when the user acted.
+import {Confirmations, until} from './confirmations.js';
 import {LARGEST_PAGE, NO_WORKSPACE, pages, post} from './requests.js';
 
 /**
@@ -38,6 +39,9 @@ export class Change {
   #listed = /** @type {Item[]} */ ([]); // those of `ids` that the list showed
   #target = /** @type {Target} */ ({matches: () => false, queries: []});
   #undoable = true;
+  #confirmations;
+  #takenBack = /** @type {number[]} */ ([]); // ids whose request has failed
+  #rest = async () => {}; // the work that follows the first requests
 
   /**
    * @param {Selection} selection
@@ -47,6 +51,7 @@ export class Change {
     this.#selection = selection;
     this.#mark = mark;
     this.#user = userOf(selection.herald);
+    this.#confirmations = new Confirmations(selection.herald, mark);
   }
 
   /**
@@ -69,15 +74,18 @@ export class Change {
   markEach(target) {
     this.#show(target);
 
-    return this.#run(async () => {
-      await this.#store([...this.ids]);
-
+    this.#rest = async () => {
       if (target.informed) {
         this.failed = !await target.informed;
         await this.#store(this.#show(target));
       }
 
       for await (const items of this.#unlisted(target)) await this.#store(items.map((n) => n.id));
+    };
+
+    return this.#run(async () => {
+      await this.#store([...this.ids]);
+      await this.#rest();
     });
   }
 
@@ -132,6 +140,27 @@ export class Change {
   }
 
   /**
+   * Waits for the failed requests to go through after all, and then does the rest of the change. Resolves to whether
+   * all of it is stored.
+   *
+   * @param {() => boolean} wanted ends the wait by returning false
+   */
+  async recover(wanted) {
+    const ids = this.#takenBack.splice(0);
+    const confirmations = this.#confirmations;
+    if (!ids.length) return false;
+
+    await until(() => !wanted() || ids.every((id) => confirmations.has(id)), (check) => confirmations.follow(check));
+    if (!wanted()) return false;
+
+    this.failed = false;
+    for (const id of this.#undoable ? ids : []) this.ids.add(id);
+    await this.#run(this.#rest).finished;
+
+    return !this.failed;
+  }
+
+  /**
    * Marks the listed notifications in the list. Returns the ids that this adds.
    *
    * @param {Target} target
@@ -155,10 +184,14 @@ export class Change {
    */
   #run(work) {
     const earlier = [...running].filter((other) => this.#overlaps(other)).map((other) => other.finished);
+    const stopFollowing = this.#confirmations.follow();
     const result = earlier.length ? Promise.all(earlier).then(work) : work();
 
     running.add(this);
-    this.finished = result.catch(() => { this.failed = true; }).then(() => { running.delete(this); });
+    this.finished = result.catch(() => { this.failed = true; }).then(() => {
+      running.delete(this);
+      stopFollowing();
+    });
 
     return this;
   }
@@ -215,8 +248,8 @@ export class Change {
     try {
       await post(this.#selection.herald, 'inbox/state', {ids, ...this.#mark}, keepalive);
     } catch (err) {
-      this.#takeBack(ids);
-      throw err;
+      const takenBack = this.#takeBack(ids);
+      if (takenBack) throw err;
     }
 
     for (const id of ids) this.ids.add(id);
@@ -229,14 +262,22 @@ export class Change {
     try {
       await post(herald, 'inbox/read', {workspace: query.workspace, kinds: query.kind, upTo}, true);
     } catch (err) {
-      this.#takeBack([...this.ids, ...this.#listed.map((n) => n.id)]);
-      throw err;
+      const ids = [...this.ids, ...this.#listed.map((n) => n.id)];
+      const takenBack = this.#takeBack(ids);
+      if (takenBack || !ids.length) throw err;
     }
   }
 
-  /** @param {number[]} ids */
-  #takeBack(ids) {
+  /**
+   * Takes back the marks of a failed request, and returns whether there are any. If only the response was lost, frames
+   * have confirmed them all.
+   *
+   * @param {number[]} requested
+   */
+  #takeBack(requested) {
+    const ids = requested.filter((id) => !this.#confirmations.has(id));
     const before = opposite(this.#mark);
+    this.#takenBack.push(...ids);
 
     // A later step that reverses this one has nothing left to store, or to take back.
     const reversing = [...running].filter((other) => other.#mark.read === before.read && other.#mark.archived === before.archived);
@@ -245,6 +286,8 @@ export class Change {
     }
 
     this.#selection.assume(this.#listed.filter((n) => ids.includes(n.id)), before);
+
+    return ids.length > 0;
   }
 
   /** Another user's inbox may have the same ids. */

@@ -56,7 +56,13 @@ export class History {
     }
 
     // A failure is told even if the user has gone on.
-    if (!stored) this.#notice = {step, failed: FAILURES[step.name] ?? 'did-fail'};
+    if (!stored) {
+      this.#fail(step, FAILURES[step.name] ?? 'did-fail', () => {
+        if (step.count() && !this.#steps.includes(step)) this.#steps.push(step);
+        return {step};
+      });
+    }
+
     this.#changed();
   }
 
@@ -139,14 +145,36 @@ export class History {
     const stored = await outcome;
     notice.saving = false;
 
+    const name = {muted: 'unmuted', unmuted: 'muted'}[step.name] ?? 'undone';
     if (stored) {
-      const name = {muted: 'unmuted', unmuted: 'muted'}[step.name] ?? 'undone';
       if (!this.#notice.step) this.#notice = {name};
     } else {
       if (step.count()) this.#steps.push(step); // so that the user can try again
-      this.#notice = {step, failed: 'did-fail'};
+      this.#fail(step, 'did-fail', () => {
+        this.#steps = this.#steps.filter((other) => other !== step);
+        return {name};
+      });
     }
 
+    this.#changed();
+  }
+
+  /**
+   * Shows a failure, until the user goes on or the request turns out to have gone through.
+   *
+   * @param {Step} step
+   * @param {string} failed the name of the text
+   * @param {() => Notice} succeeded corrects the steps, and returns the notice that replaces the failure
+   */
+  async #fail(step, failed, succeeded) {
+    const notice = {step, failed};
+    const isShown = () => this.#notice === notice;
+    this.#notice = notice;
+
+    const stored = await step.recover(isShown);
+    if (!stored || !isShown()) return;
+
+    this.#notice = succeeded();
     this.#changed();
   }
 

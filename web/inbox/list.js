@@ -1,4 +1,5 @@
 import {selects} from './filter.js';
+import {retryLater} from './retry.js';
 
 // With a stored position, a list fetches its first page while the connection opens. That page is only a preview:
 // the hello replaces its counts, and the list fetches the page again. reconnect() and a hello of another user than
@@ -43,7 +44,7 @@ const results = () => import('./results.js');
  * @property {boolean} loading a page is on its way
  * @property {boolean} loaded the first page has arrived
  * @property {boolean} more there are older ones: `older()` fetches them
- * @property {boolean} failed the last page could not be fetched
+ * @property {boolean} failed the last page could not be fetched; the list tries again by itself
  * @property {boolean} offline the connection was lost, or has not succeeded yet; the client goes on trying
  * @property {import('herald-client').StateChange} connection
  */
@@ -396,7 +397,7 @@ export class List {
     this.#late = [];
     this.#matcher?.clear();
     this.#fetched = page.length;
-    this.#set({items: [...since, ...page], loading: false, loaded, more: loaded});
+    this.#set({items: [...since, ...page], loading: false, failed: false, loaded, more: loaded});
     if (loaded) this.#stale = false;
     else this.#load();
   }
@@ -483,8 +484,9 @@ export class List {
       this.#advance(page.read);
       this.#add(/** @type {Item<Message>[]} */ (page.items), {loading: false, loaded: true, more: page.next !== null});
       this.#trim(page);
-    } catch {
+    } catch (error) {
       if (request !== this.#request) return;
+      retryLater(this.#herald, () => request === this.#request && this.#load(before, missing), error);
       this.#set({loading: false, failed: true, ...(this.#stale && {loaded: false})});
       this.#showKnown();
     }

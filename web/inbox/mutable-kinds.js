@@ -1,6 +1,5 @@
-import {now} from '../client/src/clock.js';
+import {retryLater} from './retry.js';
 
-const RETRY = 5_000; // ms after which a catalogue that could not be fetched is fetched again
 const TIMEOUT = 10_000; // ms for the request
 
 /** @typedef {{kind: string, label?: string|Record<string, string>, locked?: boolean, ignoreMutes?: boolean}} Entry of the catalogue; a final `*` makes `kind` a prefix */
@@ -42,7 +41,8 @@ export class MutableKinds {
   #entries = /** @type {Entry[]|undefined} */ (undefined);
   #request = Promise.resolve();
   #fetched = false; // a request has succeeded
-  #dueAt = 0; // now() from which it is fetched again
+  #due = true; // the next `watch` fetches it
+  #watchers = /** @type {Set<() => void>} */ (new Set()); // wait for the catalogue
   #changes = 0; // of the pause, which a response that was requested earlier must not undo
 
   pausedUntil = /** @type {string|undefined} */ (undefined);
@@ -59,11 +59,11 @@ export class MutableKinds {
   /** @param {import('herald-client').Herald} herald */
   constructor(herald) {
     this.#herald = herald;
-    herald.on('open', () => { this.#dueAt = 0; });
+    herald.on('open', () => { this.#due = true; });
     herald.on('preferences', ({pausedUntil, pausedDays}) => {
       this.notePause(pausedUntil);
       this.pausedDays = pausedDays;
-      if (pausedDays) this.#dueAt = 0; // for their time zone
+      if (pausedDays) this.#due = true; // for their time zone
     });
     herald.on('clear', () => {
       this.notePause(undefined);
@@ -108,9 +108,10 @@ export class MutableKinds {
   /** The entries that a mute does not stop. */
   get exempt() { return this.#entries?.filter(({kind}) => !this.has(kind)) ?? []; }
 
-  /** @param {() => void} changed is called if a request brings the catalogue */
+  /** @param {() => void} changed is called if a request brings the catalogue, or is to be repeated */
   watch(changed) {
-    if (this.#herald.userId && now() >= this.#dueAt) this.#request = this.#fetch();
+    if (this.#herald.userId && this.#due) this.#request = this.#fetch();
+    if (!this.#fetched) this.#watchers.add(changed);
 
     const before = this.#entries;
     this.#request.then(() => this.#entries === before || changed());
@@ -126,7 +127,7 @@ export class MutableKinds {
 
   async #fetch() {
     const changes = this.#changes;
-    this.#dueAt = Infinity;
+    this.#due = false;
 
     try {
       const {kinds, pausedUntil, pausedDays} = await this.#get('preferences');
@@ -135,9 +136,19 @@ export class MutableKinds {
 
       this.#entries = kinds ?? [];
       this.#fetched = true;
+      this.#watchers.clear();
     } catch {
       this.#entries ??= [];
-      this.#dueAt = now() + RETRY;
+      retryLater(this.#herald, () => this.#outdate());
     }
+  }
+
+  /** Whoever still shows the catalogue calls `watch` again. */
+  #outdate() {
+    const watchers = this.#watchers;
+    this.#watchers = new Set();
+    this.#due = true;
+
+    for (const changed of watchers) changed();
   }
 }

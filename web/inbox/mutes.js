@@ -1,7 +1,6 @@
-import {now} from '../client/src/clock.js';
+import {retryLater} from './retry.js';
 
 const BATCH = 20; // things in one request; their names must fit into its URL
-const RETRY = 5_000; // ms after which a state that could not be fetched is fetched again
 
 /**
  * @typedef {{about: string, workspace?: string}} Thing
@@ -27,7 +26,7 @@ export class Mutes {
 
   #herald;
   #states = /** @type {Map<string, MuteState>} */ (new Map()); // replaced when the user may have changed
-  #dueAt = /** @type {Map<string, number>} */ (new Map()); // now() from which a thing is fetched again
+  #requested = /** @type {Set<string>} */ (new Set()); // the keys of things that need no request
   #queue = /** @type {Thing[]} */ ([]);
 
   /** @param {import('herald-client').Herald} herald */
@@ -42,7 +41,7 @@ export class Mutes {
     this.#herald = herald;
 
     herald.on('open', () => {
-      this.#dueAt.clear(); // frames are not replayed
+      this.#requested.clear(); // frames are not replayed
       this.#notify();
     });
     herald.on('clear', () => {
@@ -55,6 +54,16 @@ export class Mutes {
     });
   }
 
+  /**
+   * Calls a function after each change, and returns a function that stops that.
+   *
+   * @param {() => void} listener
+   */
+  follow(listener) {
+    this.listeners.add(listener);
+    return () => { this.listeners.delete(listener); };
+  }
+
   /** @param {Thing} thing */
   get(thing) { return this.#states.get(keyOf(thing)) ?? unknownMute; }
 
@@ -65,9 +74,9 @@ export class Mutes {
    */
   watch(thing) {
     const key = keyOf(thing);
-    if (!this.#herald.userId || now() < (this.#dueAt.get(key) ?? 0)) return;
+    if (!this.#herald.userId || this.#requested.has(key)) return;
 
-    this.#dueAt.set(key, Infinity);
+    this.#requested.add(key);
     if (this.#queue.push(thing) === 1) queueMicrotask(() => this.#flush());
   }
 
@@ -79,13 +88,17 @@ export class Mutes {
    */
   async set(thing, muted) {
     const states = this.#states;
+    const before = this.get(thing).muted;
     this.#change(thing, {saving: true, failed: '', error: undefined});
 
     const outcome = await this.#herald[muted ? 'mute' : 'unmute'](thing.about, {workspace: thing.workspace})
       .then(() => /** @type {Partial<MuteState>} */ ({muted}), (error) => /** @type {Partial<MuteState>} */ ({failed: 'save', error}));
-    if (states === this.#states) this.#change(thing, {...outcome, saving: false});
+    if (states !== this.#states) return !outcome.failed;
 
-    return !outcome.failed;
+    const confirmed = this.get(thing).muted === muted && before === !muted; // by a frame, even if the response was lost
+    this.#change(thing, {...(!confirmed && outcome), saving: false});
+
+    return confirmed || !outcome.failed;
   }
 
   #flush() {
@@ -118,11 +131,17 @@ export class Mutes {
     } catch (error) {
       if (states !== this.#states) return;
 
-      for (const thing of things) this.#dueAt.set(keyOf(thing), now() + RETRY);
+      retryLater(this.#herald, () => this.#outdate(things), error);
       for (const thing of things) {
         if (!this.get(thing).failed) this.#change(thing, {failed: 'load', error: /** @type {Error} */ (error)});
       }
     }
+  }
+
+  /** @param {Thing[]} things are fetched again if they are still watched */
+  #outdate(things) {
+    for (const thing of things) this.#requested.delete(keyOf(thing));
+    this.#notify();
   }
 
   /**

@@ -3,9 +3,13 @@
  *
  * @type {typeof import('./words-file.js').wordsFromFile}
  */
-export async function loadOwnWords(element, ...rest) {
+export async function loadOwnWords(element, lang, section, english, failed) {
   if (!element.getAttribute('words')) return undefined;
 
-  const loaded = await import('./words-file.js').catch(reportError);
-  return loaded?.wordsFromFile(element, ...rest);
+  const loaded = await import('./words-file.js').catch((error) => {
+    reportError(error);
+    failed?.(error);
+  });
+
+  return loaded?.wordsFromFile(element, lang, section, english, failed);
 }

@@ -1,3 +1,4 @@
+import {pause} from '../client/src/pause.js';
 import {BELL, CROSS, h, icon, say} from './dom.js';
 import {Feed} from './feed.js';
 import {nothing} from './list.js';
@@ -8,6 +9,7 @@ import {Tabs} from './tabs.js';
 import {figureFor, words} from './words.js';
 
 const TALLEST = 60; // rows that fill any window; a panel without a height would draw all
+const SCRIPT_TIME = 10_000; // ms for which the list waits for on-demand.js
 const STACKED = 2_000; // items that a stack loads without being scrolled
 
 /** The header, the notice and the list, and what their controls do. A class is the name of the node's text. */
@@ -25,7 +27,6 @@ export class Panel {
   #view;
   #position;
   #searchedAt = /** @type {number|undefined} */ (undefined); // the client's lastId at the last search
-  #markFailed = false;
   #triage = /** @type {import('./triage.js').Triage|undefined} */ (undefined);
   #triageLoaded = Promise.resolve();
   #end; // observes whether the end of the list is in view
@@ -47,7 +48,7 @@ export class Panel {
   constructor(view) {
     this.#view = view;
     this.feed = new Feed({...view.items, mark: (row, as, opened) => this.#mark(row, as, opened)});
-    this.settings = new Settings(view.host, () => view.draw(), () => view.onDemand());
+    this.settings = new Settings(view);
     this.scroller = h('div', 'scroller', {tabIndex: -1}, this.feed.node, this.#instead, this.#older); // in Firefox, Tab would stop here
 
     this.node = h('div', 'panel', {tabIndex: -1},
@@ -86,12 +87,10 @@ export class Panel {
     this.search?.clear();
     this.feed.clear();
     this.#triage?.clear();
-    this.#markFailed = false;
   }
 
   /** Shows the current tab and workspace, from the top. */
   select() {
-    this.#markFailed = false;
     this.#position.reset();
     this.#triage?.restart();
     this.#view.binding?.select();
@@ -123,8 +122,9 @@ export class Panel {
       ? single.some(({read}) => !read) || (more && this.search?.hasUnlisted(snapshot.unread, [q, this.#view.scope]))
       : unread(this.tabs.current.kinds));
     const anyRead = single.some(({read}) => read) || (more && view !== 'unread');
-    this.#readAll.hidden = settings || archived || !anyUnread();
-    this.#archiveRead.hidden = settings || archived || !anyRead || !(this.#triage || this.triageLoading);
+    const hasSteps = this.#triage || this.triageLoading; // otherwise only what the client itself can store is offered
+    this.#readAll.hidden = settings || archived || !anyUnread() || (!hasSteps && Boolean(host.workspace || this.tabs.current.kinds));
+    this.#archiveRead.hidden = settings || archived || !anyRead || !hasSteps;
     this.#bulk.hidden = this.#readAll.hidden && this.#archiveRead.hidden;
     this.#close.ariaLabel = text('close');
     this.tabs.draw(this.scroller, settings, text, (kinds) => (unread(kinds) ? figureFor(unread(kinds), format) : ''));
@@ -155,16 +155,17 @@ export class Panel {
 
   /** Adds undo, the keys and the rows for things, whose code loads on demand. Without it, marks still work. */
   offerTriage() {
-    if (this.triageLoading === undefined) this.#triageLoaded = this.#loadTriage();
+    if (this.triageLoading !== undefined) return;
+
+    this.triageLoading = true;
+    this.#triageLoaded = this.#waitFor(this.#loadTriage(), () => { this.triageLoading = false; });
   }
 
+  /** @returns {Promise<void>} */
   async #loadTriage() {
     const view = this.#view;
-    this.triageLoading = true;
     const loaded = await view.onDemand().catch(reportError);
-    this.triageLoading = false;
-    view.later();
-    if (!loaded) return;
+    if (!loaded) return view.retry(() => this.#loadTriage());
 
     this.#triage = new loaded.Triage({
       host: view.host,
@@ -180,22 +181,39 @@ export class Panel {
     });
 
     this.node.lastChild?.before(this.#triage.node);
+    this.triageLoading = false;
     view.draw();
   }
 
   /** Adds the search field, whose code loads on demand. */
-  async offerSearch() {
+  offerSearch() {
     if (this.searchLoading !== undefined) return;
 
-    const view = this.#view;
     this.searchLoading = true;
+    this.#waitFor(this.#loadSearch(), () => { this.searchLoading = false; });
+  }
+
+  /**
+   * A script that hangs must not hold back the list, or the user's clicks.
+   *
+   * @param {Promise<void>} loading
+   * @param {() => void} done
+   */
+  async #waitFor(loading, done) {
+    await Promise.race([loading, pause(globalThis, SCRIPT_TIME)]);
+    done();
+    this.#view.later();
+  }
+
+  /** @returns {Promise<void>} */
+  async #loadSearch() {
+    const view = this.#view;
     const loaded = await view.onDemand().catch(reportError);
-    this.searchLoading = false;
-    view.later();
-    if (!loaded) return;
+    if (!loaded) return view.retry(() => this.#loadSearch());
 
     this.search = new loaded.Search((q) => this.#find(q), async () => this.#list?.hasUnread(), view.later);
     this.tabs.node.before(this.search.node);
+    view.later();
   }
 
   /** The name of the text that says what is wrong; '' if nothing is. */
@@ -203,8 +221,7 @@ export class Panel {
     const {failed, offline, connection} = this.#list?.snapshot ?? nothing;
     if (connection.state === 'closed') return this.#list?.cleared ? 'logged-out' : 'closed';
     if (offline) return 'offline';
-    if (failed || this.settings.failed) return 'failed';
-    return this.#markFailed ? 'action-failed' : '';
+    return failed || this.settings.failed ? 'failed' : '';
   }
 
   #drawNotice() {
@@ -240,7 +257,7 @@ export class Panel {
     if (this.triageLoading) await this.#triageLoaded;
 
     if (this.#triage) this.#triage.mark(selection, row, as, opened);
-    else this.#store('inbox/state', {ids: [row.n.id], ...as});
+    else list.mark(row.n.id, as);
   }
 
   /**
@@ -254,25 +271,11 @@ export class Panel {
     this.node.focus({preventScroll: true}); // the button disappears
 
     const selection = list.selection();
-    const {query, upTo} = selection;
     if (this.triageLoading) await this.#triageLoaded;
 
     if (as === 'archived') this.#triage?.archiveRead(selection);
     else if (this.#triage) this.#triage.readAll(selection);
-    else this.#store('inbox/read', {workspace: query.workspace, kinds: query.kind, upTo});
-  }
-
-  /**
-   * Changes marks if the code for steps could not be loaded. The list then waits for the gateway's frame.
-   *
-   * @param {string} path
-   * @param {object} body
-   */
-  async #store(path, body) {
-    const response = await this.#herald?.request(path, {method: 'POST', body: JSON.stringify(body)}).catch(() => undefined);
-
-    this.#markFailed = !response?.ok;
-    this.#view.later();
+    else if (!selection.filtered) list.read(selection.upTo);
   }
 
   /** The observer reports only changes, but the end may still be in view after more rows are drawn. */

@@ -20,6 +20,7 @@ import {showUnsaved} from './preferences/unsaved.js';
 import {WorkspaceNotes} from './preferences/workspace-notes.js';
 import {Zone} from './preferences/zone.js';
 import {PushSwitch, works} from './push-switch.js';
+import {retryLater} from './retry.js';
 import theme from './theme.css';
 import {loadOwnWords} from './own-words.js';
 
@@ -257,7 +258,7 @@ export class HeraldPreferences extends Base {
   #use(herald, inWorkspace = false, visited = undefined) {
     this.#visited = visited;
     this.#store?.close();
-    this.#store = herald && new Store(herald, () => this.#later(), visited ?? this.workspace, this.#lost);
+    this.#store = herald && new Store(herald, () => this.#later(), visited ?? this.workspace, this.#lost, () => { this.#unsaved = false; });
     this.#mutes?.close();
     this.#mutes = herald && new MuteList(herald, this.#text, () => this.#later(), this.#lost);
     if (this.#mutes) this.#end.append(this.#mutes.node);
@@ -288,20 +289,35 @@ export class HeraldPreferences extends Base {
     this.#later();
   };
 
-  async #translate() {
+  #translate() {
     const lang = languageOf(this);
     const files = this.getAttribute('words');
     if (lang === this.#lang && files === this.#files) return;
 
     this.#lang = lang;
     this.#files = files;
+    this.#loadTexts(lang, files);
+  }
+
+  /**
+   * @param {string} lang
+   * @param {string|null} files
+   */
+  async #loadTexts(lang, files) {
+    const wanted = () => lang === this.#lang && files === this.#files;
+    const failures = /** @type {unknown[]} */ ([]);
+    const failed = (/** @type {unknown} */ error) => { failures.push(error); };
 
     const builtIn = translations.get(closest([...translations.keys()], lang) ?? '');
     const [loaded, own] = await Promise.all([
-      builtIn && Promise.all(builtIn()).catch(reportError),
-      loadOwnWords(this, lang, 'preferences', async () => english),
+      builtIn && Promise.all(builtIn()).catch((error) => {
+        reportError(error);
+        failed(error);
+      }),
+      loadOwnWords(this, lang, 'preferences', async () => english, failed),
     ]);
-    if (lang !== this.#lang || files !== this.#files) return;
+    if (!wanted()) return;
+    if (failures.length) retryLater(this.herald, () => this.isConnected && wanted() && this.#loadTexts(lang, files), failures[0]);
 
     // After an update of the gateway, the texts may be another version's.
     this.#words = {...english, ...loaded?.[0].default, ...loaded?.[1].default, ...own};

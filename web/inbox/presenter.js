@@ -1,6 +1,7 @@
 import {contentOf, languagesIn, put, translated} from './content.js';
 import {languageOf} from './language.js';
 import {loadOwnWords} from './own-words.js';
+import {retryLater} from './retry.js';
 import {formatFor, loadWords, ownWords, wordFor, words, wordsIn} from './words.js';
 
 /** @typedef {import('./content.js').Notification} Notification */
@@ -18,7 +19,7 @@ export class Presenter {
   #lang = 'en';
   #files = /** @type {string|null} */ (null); // the `words` attribute
 
-  /** @param {HTMLElement} host */
+  /** @param {HTMLElement & {herald?: import('herald-client').Herald|null}} host */
   constructor(host) { this.#host = host; }
 
   /** The locale of numbers and times. */
@@ -50,7 +51,7 @@ export class Presenter {
   }
 
   /** @param {() => void} redraw is called if the language has changed, and again once its texts are loaded */
-  async followLanguage(redraw) {
+  followLanguage(redraw) {
     const lang = languageOf(this.#host);
     const files = this.#host.getAttribute('words');
     if (lang === this.#lang && files === this.#files) return;
@@ -59,12 +60,26 @@ export class Presenter {
     this.#files = files;
     ownWords.delete(this.#host);
     redraw(); // messages and renderers have languages too
+    this.#loadTexts(lang, files, redraw);
+  }
+
+  /**
+   * @param {string} lang
+   * @param {string|null} files
+   * @param {() => void} redraw
+   */
+  async #loadTexts(lang, files, redraw) {
+    const host = this.#host;
+    const wanted = () => lang === this.#lang && files === this.#files;
+    const failures = /** @type {unknown[]} */ ([]);
+    const failed = (/** @type {unknown} */ error) => failures.push(error);
 
     const known = wordsIn(lang);
-    const [own] = await Promise.all([loadOwnWords(this.#host, lang, 'inbox', allWords), loadWords(lang)]);
-    if (lang !== this.#lang || files !== this.#files) return;
+    const [own] = await Promise.all([loadOwnWords(host, lang, 'inbox', allWords, failed), loadWords(lang, failed)]);
+    if (!wanted()) return;
+    if (failures.length) retryLater(host.herald, () => host.isConnected && wanted() && this.#loadTexts(lang, files, redraw), failures[0]);
 
-    ownWords.set(this.#host, own);
+    ownWords.set(host, own);
     if (own || known !== wordsIn(lang)) redraw();
   }
 }

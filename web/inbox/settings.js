@@ -8,38 +8,35 @@ export class Settings {
   button = h('button', 'settings', {onclick: () => this.show()}, icon(SLIDERS));
   back = h('button', 'back', {onclick: () => {
     this.close();
-    this.#draw();
+    this.#view.draw();
     this.button.focus();
   }}, icon(BACK));
   node = h('div', 'preferences', {tabIndex: -1});
   shown = false;
   /** Its script could not be loaded. */
   failed = false;
-  #host;
-  #draw;
-  #load;
+  #view;
 
-  /**
-   * @param {HTMLElement & {herald: unknown}} host
-   * @param {() => void} draw draws the inbox at once
-   * @param {() => Promise<typeof import('./on-demand.js')>} load
-   */
-  constructor(host, draw, load) {
-    this.#load = load;
-    this.#host = host;
-    this.#draw = draw;
-  }
+  /** @param {import('./view.js').View} view */
+  constructor(view) { this.#view = view; }
 
   async show() {
     this.shown = true;
     this.failed = false;
-    this.#draw();
+    this.#view.draw();
     this.back.focus();
-    const panel = await this.#load().then(({preferences}) => preferences(this.#host)).catch(reportError);
+    await this.#load();
+  }
+
+  async #load() {
+    const view = this.#view;
+    const panel = await view.onDemand().then(({preferences}) => preferences(view.host)).catch(reportError);
     if (!this.shown) return;
+
     this.failed = !panel;
     if (panel) this.node.replaceChildren(panel);
-    this.#draw();
+    else view.retry(() => this.failed && this.#load());
+    view.draw();
   }
 
   close() {
@@ -51,7 +48,7 @@ export class Settings {
   draw(text) {
     this.button.title = text('settings');
     this.back.title = text('back');
-    this.button.hidden = this.shown || this.#host.getAttribute('settings') === 'off';
+    this.button.hidden = this.shown || this.#view.host.getAttribute('settings') === 'off';
     this.back.hidden = this.node.hidden = !this.shown;
   }
 }

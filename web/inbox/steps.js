@@ -1,5 +1,6 @@
 // What the user can do to a row or to the whole list. Each function starts its work, and returns a step to undo.
 import {Change} from './change.js';
+import {until} from './confirmations.js';
 import {MutableKinds} from './mutable-kinds.js';
 import {Mutes} from './mutes.js';
 import {NO_WORKSPACE, post} from './requests.js';
@@ -15,6 +16,7 @@ import {kindsShownBy, spares} from './sight.js';
  * @property {() => number} count how many marks and mutes it has changed so far
  * @property {Promise<boolean>} outcome resolves to whether all of it was stored
  * @property {(outdated: Set<number>) => Promise<boolean>} undo call it after `outcome`; likewise resolves to whether it was stored
+ * @property {Change['recover']} recover call it after `outcome` or `undo` has failed
  * @property {string} [subject] the title of its row
  * @property {Row['key']} [key] of the row that gets the focus after an undo
  * @property {() => boolean} [holds] false if another device has taken it back
@@ -42,7 +44,18 @@ const stored = (change) => change.finished.then(() => !change.failed);
  * @returns {Step}
  */
 function stepOf(name, change) {
-  return {name, count: () => Math.max(0, change.ids.size - change.archived), outcome: stored(change), undo: (outdated) => stored(change.undo(outdated))};
+  let last = change;
+
+  return {
+    name,
+    count: () => Math.max(0, change.ids.size - change.archived),
+    outcome: stored(change),
+    undo(outdated) {
+      last = change.undo(outdated);
+      return stored(last);
+    },
+    recover: (wanted) => last.recover(wanted),
+  };
 }
 
 /** @param {Row} row */
@@ -92,7 +105,8 @@ export function openRow(selection, row) {
 
   // The connection needs no token.
   const unread = members.filter(({n, read}) => !read && n !== row.n && !spares(row, {...n, read}, kinds));
-  for (const {n} of unread.slice(0, BY_SOCKET)) herald.mark(n.id, {read: true});
+  const queued = unread.slice(0, BY_SOCKET).map(({n}) => n);
+  for (const {id} of queued) herald.mark(id, {read: true});
 
   if (!(complete && kinds.known) && !query.q && !query.archived) {
     const upTo = Math.min(selection.upTo, kinds.known ? oldestIn(row) : members[0].n.id);
@@ -101,7 +115,11 @@ export function openRow(selection, row) {
     post(herald, 'inbox/read', body, true).catch(() => {}); // the marks below still read what is loaded
   }
 
-  return markRow(selection, row, {read: true});
+  // If the request fails, the client still stores those that it has queued. The others show as unread again.
+  const step = markRow(selection, row, {read: true});
+  step.outcome.then((saved) => saved || selection.assume(queued, {read: true}));
+
+  return step;
 }
 
 /** @param {Selection} selection */
@@ -142,11 +160,31 @@ export function muteRow(selection, row, muted) {
   const kinds = MutableKinds.of(selection.herald);
   const thing = {about: String(lead.about), workspace: lead.workspace};
   const change = new Change(selection, {read: true});
+  let last = change;
   let saved = false;
+  let finishLate = /** @type {((wanted: () => boolean) => Promise<boolean>)|undefined} */ (undefined);
 
-  const run = async () => {
-    saved = await mutes.set(thing, muted);
-    if (!saved || !muted || !stacked) return saved;
+  /**
+   * Sets the mute, and then changes the marks.
+   *
+   * @param {boolean} value
+   * @param {() => Promise<boolean>} mark
+   */
+  const set = async (value, mark) => {
+    finishLate = undefined;
+    if (await mutes.set(thing, value)) return mark();
+
+    finishLate = async (wanted) => {
+      await until(() => !wanted() || mutes.get(thing).muted === value, (check) => mutes.follow(check));
+      return wanted() && mark();
+    };
+
+    return false;
+  };
+
+  const read = async () => {
+    saved = true;
+    if (!muted || !stacked) return true;
     if (!await kinds.load()) return false; // without the catalogue, a mention would be read too
 
     const unread = {...thingQuery(lead), unread: true};
@@ -161,8 +199,12 @@ export function muteRow(selection, row, muted) {
     key,
     name: muted ? 'muted' : 'unmuted',
     count: () => Number(saved) + change.ids.size,
-    outcome: run(),
-    undo: async (outdated) => await mutes.set(thing, !muted) && stored(change.undo(outdated)),
+    outcome: set(muted, read),
+    undo: (outdated) => set(!muted, () => {
+      last = change.undo(outdated);
+      return stored(last);
+    }),
+    recover: (wanted) => finishLate?.(wanted) ?? last.recover(wanted),
     holds: () => mutes.get(thing).muted === muted,
   };
 }

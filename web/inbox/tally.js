@@ -6,6 +6,8 @@ const PACE = 2_000; // ms between requests while changes keep coming
 const BURST = 5; // requests before the pace applies
 const PAUSE_MAX = 300_000; // ms, after failures
 
+/** @typedef {{unread: number, kinds: Record<string, number>, workspaces?: Record<string, number>, about?: Record<string, number>}} Counts */
+
 /**
  * Unread counts by workspace, kind and thing. Frames carry only the total, so the others are fetched after
  * a change: one request at a time, and only while somebody can see them.
@@ -17,7 +19,8 @@ export class Tally {
   #workspace = /** @type {string|undefined} */ (undefined);
   #about;
   #wanted = false;
-  #counts = /** @type {{unread: number, kinds: Record<string, number>, about?: Record<string, number>}|undefined} */ (undefined);
+  #counts = /** @type {Counts|undefined} */ (undefined);
+  #earlier = /** @type {Map<string|undefined, Counts>} */ (new Map()); // the last counts of other workspaces
   #stale = true;
   #run = {}; // replaced when a response is no longer wanted
   #timer = /** @type {any} */ (0); // also set during the request
@@ -43,13 +46,18 @@ export class Tally {
     globalThis.document?.addEventListener('visibilitychange', plan);
     this.#offs = [
       () => globalThis.document?.removeEventListener('visibilitychange', plan),
-      herald.on('open', doubt),
+      herald.on('open', () => {
+        if (this.#pause) this.#restart(); // a new connection ends the wait after a failure
+        doubt();
+      }),
       herald.on('read', doubt),
       herald.on('gap', doubt),
       herald.on('frame', ({type, action, group}) => { if (action || group || ['state', 'recall', 'counts'].includes(type)) doubt(); }),
       herald.on('notification', (n) => { if (n.id && selects({workspace: this.#workspace}, n)) doubt(); }, shows),
       herald.on('clear', () => {
-        this.#reset();
+        this.#restart();
+        this.#counts = undefined;
+        this.#earlier.clear();
         changed();
       }),
     ];
@@ -60,7 +68,11 @@ export class Tally {
    * @param {boolean} wanted whether anything shows counts that frames do not carry
    */
   follow(workspace, wanted) {
-    if (workspace !== this.#workspace) this.#reset();
+    if (workspace !== this.#workspace) {
+      this.#restart();
+      this.#counts = this.#lastCountsOf(workspace);
+    }
+
     this.#workspace = workspace;
     this.#wanted = wanted;
     this.#plan();
@@ -84,14 +96,33 @@ export class Tally {
   close() {
     for (const off of this.#offs.splice(0)) off();
     this.follow(undefined, false);
-    this.#reset();
+    this.#restart();
   }
 
-  #reset() {
+  /**
+   * What is known of another workspace until its counts are fetched, which takes long if the page is offline. Each
+   * response has the totals of all workspaces, but only its own workspace's kinds and things.
+   *
+   * @param {string|undefined} workspace
+   * @returns {Counts|undefined}
+   */
+  #lastCountsOf(workspace) {
+    const counts = this.#counts;
+    if (!counts?.workspaces) return undefined;
+
+    const {unread, workspaces} = counts;
+    const totalOf = (/** @type {string|undefined} */ name) =>
+      Object.entries(workspaces).reduce((sum, [id, n]) => sum + (!name || id === String(name) ? n : 0), 0);
+    const withoutWorkspace = unread - totalOf(this.#workspace);
+    this.#earlier.set(this.#workspace, counts);
+
+    return {kinds: {}, ...this.#earlier.get(workspace), workspaces, unread: withoutWorkspace + totalOf(workspace)};
+  }
+
+  #restart() {
     clearTimeout(this.#timer);
     this.#timer = this.#pause = 0;
     this.#run = {};
-    this.#counts = undefined;
     this.#stale = true;
   }
 

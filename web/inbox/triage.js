@@ -114,6 +114,7 @@ export class Triage {
   clear() {
     this.#history.clear();
     this.#order.leave();
+    this.#tags.close();
     this.#tags = new WorkspaceTags();
     this.#keys.open = false;
     this.#refocused = undefined;
@@ -181,11 +182,9 @@ export class Triage {
     if (!herald) return;
 
     const {drawSoon} = this.#owner;
-    const {listeners} = Mutes.of(herald);
-    listeners.add(drawSoon);
 
     this.#offs = [
-      () => listeners.delete(drawSoon),
+      Mutes.of(herald).follow(drawSoon),
       herald.on('preferences', drawSoon),
       herald.on('frame', ({type, id}) => {
         if (type === 'recall' || type === 'update') this.#history.outdate(id);

@@ -5,6 +5,7 @@ import {Opener} from './opener.js';
 import {Panel} from './panel.js';
 import {present} from './place.js';
 import {Presenter} from './presenter.js';
+import {retryLater} from './retry.js';
 import {figureFor, words} from './words.js';
 
 // Last, because the scripts compress better when no styles lie between them.
@@ -75,6 +76,9 @@ export class View {
 
     return all;
   }
+
+  /** @param {() => unknown} load has failed to load a script, and is called again if the element is still in the page */
+  retry(load) { retryLater(this.host.herald, () => this.host.isConnected && load()); }
 
   /** Draws soon. */
   later = () => {

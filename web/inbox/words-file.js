@@ -1,9 +1,10 @@
 // The elements load this module only if they have a `words` attribute.
+import {failure} from '../client/src/failure.js';
 import {closest} from './closest.js';
 import {checkWords} from './words-check.js';
 
 /** The requests by URL, which all elements share. One that fails is forgotten. */
-const requests = /** @type {Map<string, Promise<any>>} */ (new Map());
+const requests = /** @type {Map<string, Promise<string>>} */ (new Map());
 
 /** Finds overlapping texts that have the form of a tag: a language, and perhaps a script, a region and a variant. */
 const TAGS = /\b(?=([a-z]{2,3}(-[A-Za-z]{4})?(-[A-Za-z]{2}|-\d{3})?(-[a-z]{5,8})?)\b)/g;
@@ -50,11 +51,11 @@ function tagsOf(names) {
 }
 
 /** @param {string} url */
-async function read(url) {
+async function download(url) {
   const response = await fetch(url);
-  if (!response.ok) throw new Error(`HTTP ${response.status}`);
+  if (!response.ok) throw failure(`HTTP ${response.status}`, response.status);
 
-  return response.json();
+  return response.text();
 }
 
 /**
@@ -65,9 +66,10 @@ async function read(url) {
  * @param {string} lang
  * @param {'inbox'|'preferences'} section
  * @param {() => Promise<Record<string, string>>} english loads all texts of that section; the result does not wait for it
+ * @param {(error: unknown) => void} [failed] is called if the file could not be fetched
  * @returns {Promise<Record<string, string>|undefined>}
  */
-export async function wordsFromFile(element, lang, section, english) {
+export async function wordsFromFile(element, lang, section, english, failed) {
   const urls = element.getAttribute('words')?.match(/\S+/g) ?? [];
   const tags = tagsOf(urls);
   const tag = closest(tags.filter(Boolean), lang) ?? '';
@@ -76,9 +78,12 @@ export async function wordsFromFile(element, lang, section, english) {
 
   try {
     if (rival && !tag) throw new Error(`it has no language tag, and neither has ${rival}. End each URL with its tag, as in #pl`);
-    if (!requests.has(url)) requests.set(url, read(url));
+    if (!requests.has(url)) requests.set(url, download(url));
 
-    const file = await requests.get(url);
+    const request = /** @type {Promise<string>} */ (requests.get(url));
+    request.catch((error) => failed?.(error));
+
+    const file = JSON.parse(await request);
     if (!file?.inbox && !file?.preferences) throw new Error('it has neither "inbox" nor "preferences"');
 
     english().then((texts) => checkWords(url, file, section, texts), reportError);

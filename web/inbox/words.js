@@ -88,13 +88,15 @@ export const formatFor = (element, lang) => (wordsIn(lang) || ownWords.get(eleme
  * Adds a language to `words`, if there is a file for it. If that cannot be loaded, the texts stay English.
  *
  * @param {string} lang a tag such as `pt-BR`
+ * @param {(error: unknown) => void} [failed]
  */
-export async function loadWords(lang) {
+export async function loadWords(lang, failed) {
   const file = fileFor(lang);
   try {
     if (Object.hasOwn(files, file)) words[file] ??= (await files[file]()).default;
   } catch (err) {
     reportError(err);
+    failed?.(err);
   }
 }
 

@@ -1,4 +1,7 @@
 import {h, say} from './dom.js';
+import {retryLater} from './retry.js';
+
+const TIMEOUT = 10_000; // ms for a request
 
 /** @typedef {import('./feed.js').Drawn} Drawn */
 
@@ -7,6 +10,10 @@ const tags = /** @type {WeakMap<Drawn, HTMLElement>} */ (new WeakMap());
 /** Names the workspace of rows whose thing has a namesake in another. */
 export class WorkspaceTags {
   #names = /** @type {Map<string, string>} */ (new Map());
+  #closed = false;
+
+  /** Stops fetching names. */
+  close() { this.#closed = true; }
 
   /**
    * @param {import('herald-client').Herald} herald
@@ -21,7 +28,7 @@ export class WorkspaceTags {
       const {n: {about, workspace}, parent} = article.row;
       if (!workspace || parent || !(ambiguous.has(about) || tags.has(article))) continue;
 
-      if (!this.#names.has(workspace)) this.#fetch(herald, workspace).then(changed);
+      if (!this.#names.has(workspace)) this.#fetch(herald, workspace, changed);
       say(tags.get(article) ?? addTag(article), this.#names.get(workspace) ?? '');
     }
   }
@@ -29,14 +36,18 @@ export class WorkspaceTags {
   /**
    * @param {import('herald-client').Herald} herald
    * @param {string} id stands in for a name that is not registered, or cannot be fetched
+   * @param {() => void} changed
    */
-  async #fetch(herald, id) {
-    this.#names.set(id, '');
+  async #fetch(herald, id, changed) {
+    this.#names.set(id, this.#names.get(id) ?? '');
 
     const path = `preferences/workspaces/${encodeURIComponent(id)}?include=options`;
-    const found = await herald.request(path).then((response) => response.json()).catch(() => undefined);
+    const response = await herald.request(path, {signal: AbortSignal.timeout(TIMEOUT)}).catch(() => undefined);
+    const found = await response?.json().catch(() => undefined);
 
     this.#names.set(id, found?.options?.workspaceName || id);
+    changed();
+    if (!found?.options) retryLater(herald, () => this.#closed || this.#fetch(herald, id, changed), response);
   }
 }
 

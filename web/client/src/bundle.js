@@ -5,4 +5,5 @@ export {Herald as $} from './core.js';
 export {endPush as $a, settlePush as $c, withPushLock as $h} from './push-logout.js';
 export {withLock as $i} from './lock.js';
 export {subscribed as $d, subscriber as $e, workers as $f} from './subscriber.js';
+export {retryLater as $j} from '../../inbox/retry.js';
 export {clientOptions as $g} from '../../inbox/token.js';

@@ -1,6 +1,7 @@
 import {translate} from 'herald-client';
 import {h, say} from '../dom.js';
 import {keyOf} from '../mutes.js';
+import {retryLater} from '../retry.js';
 import {labelsOf, withName} from './label.js';
 import {ignoringMutes} from './rules.js';
 
@@ -69,6 +70,7 @@ export class MuteList {
   close() {
     for (const off of this.#offs) off();
     this.#request = undefined;
+    this.#failed = false; // so that it is not fetched again
     this.node.remove();
   }
 
@@ -124,6 +126,7 @@ export class MuteList {
     this.#request = undefined;
     this.#failed = !page;
     this.#next = page ? page.next ?? undefined : after;
+    if (!page) retryLater(this.#herald, () => this.#failed && !this.#request && this.#load(this.#next));
     if (page) this.#show(page.mutes.filter((mute) => !request.unmuted.has(keyOf(mute))), Boolean(after));
     this.#changed();
   }

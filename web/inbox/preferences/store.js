@@ -1,3 +1,4 @@
+import {retryLater} from '../retry.js';
 import {ALL, CHANNELS, compose, merge, optionsAfter, resetPatch, rowsOf, switchPatch, USUAL, wishes} from './rules.js';
 import {ownZone} from './zone.js';
 
@@ -68,6 +69,7 @@ export class Store {
   #herald;
   #changed;
   #lost;
+  #found;
   #workspace;
   #offs;
   #path;
@@ -78,6 +80,7 @@ export class Store {
   #frames = 0; // so far
   #pending = /** @type {Set<Change>} */ (new Set());
   #queue = Promise.resolve(true);
+  #unsaved = /** @type {(() => boolean)[]} */ ([]); // for each change that has failed since the user last made one: whether it is stored after all
 
   snapshot = unknown;
 
@@ -89,14 +92,16 @@ export class Store {
    * @param {() => void} changed is called after each change
    * @param {string} [workspace] edits the preferences for this workspace
    * @param {() => void} [lost] is called when a change could not be saved, also after `close`
+   * @param {() => void} [found] is called when those changes have gone through after all
    */
-  constructor(herald, changed, workspace, lost) {
+  constructor(herald, changed, workspace, lost, found) {
     this.#herald = herald;
     this.#changed = changed;
     this.#lost = lost;
+    this.#found = found;
     this.#workspace = workspace;
     this.#path = workspace ? pathOf(workspace) : 'preferences';
-    if (workspace) this.general = new Store(herald, () => this.#redo(), undefined, lost);
+    if (workspace) this.general = new Store(herald, () => this.#redo(), undefined, lost, found);
 
     this.#offs = [
       herald.on('state', (connection) => this.#turn(connection)),
@@ -302,6 +307,7 @@ export class Store {
     this.#user = undefined;
     this.#stored = {};
     this.#pending.clear();
+    this.#unsaved = [];
     this.#state = {...unknown, connection: this.#state.connection};
     this.#redo();
   }
@@ -317,17 +323,49 @@ export class Store {
     const {signal} = this.#login;
     if (change) {
       this.#pending.add(change);
+      this.#unsaved = [];
       this.#redo({failed: '', error: undefined});
     }
     return this.#queue = this.#queue.then(async () => {
       if (signal.aborted) return false;
+      const before = this.#stored;
       const outcome = await this.#exchange(signal, change).catch((error) => /** @type {Partial<Snapshot>} */ ({failed: change ? 'save' : 'load', error}));
       if (signal.aborted) return false;
       if (change) this.#pending.delete(change);
+      if (change && outcome.failed) this.#unsaved.push(() => this.#hasStored(change, before));
       this.#redo(outcome);
-      if (outcome.failed === 'save') this.#lost?.();
-      return !outcome.failed;
+
+      if (outcome.failed === 'load') retryLater(this.#herald, () => this.#reloadIfFailed(), outcome.error);
+      if (outcome.failed !== 'save') return !outcome.failed;
+
+      const lost = this.#unsaved.length > 0;
+      if (lost) this.#lost?.();
+      return !lost;
     });
+  }
+
+  #reloadIfFailed() { if (this.#offs.length && this.#state.failed === 'load') this.#request(); }
+
+  /**
+   * Whether the gateway has since sent preferences that include a change.
+   *
+   * @param {Change} change
+   * @param {Stored} before what was stored when it was sent
+   */
+  #hasStored({patch}, before) {
+    const stored = this.#stored;
+    if (!patch || stored === before) return false;
+
+    return JSON.stringify(merge(stored, patch(before))) === JSON.stringify(stored);
+  }
+
+  /** A request that has failed in the browser may have reached the gateway. Ends the failure if all changes are stored. */
+  #checkUnsaved() {
+    if (!this.#unsaved.length || !this.#unsaved.every((isStored) => isStored())) return;
+
+    this.#unsaved = [];
+    this.#found?.();
+    if (this.#state.failed === 'save') this.#state = {...this.#state, failed: '', error: undefined};
   }
 
   /**
@@ -412,6 +450,7 @@ export class Store {
    */
   #redo(fields) {
     this.#state = {...this.#state, ...fields};
+    this.#checkUnsaved();
     const general = this.general?.snapshot;
     const {kinds, channels} = general ?? this.#state;
     const {failed, error} = general?.failed === 'load' ? general : this.#state;
