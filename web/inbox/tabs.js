@@ -26,14 +26,18 @@ function parse(tab) {
 
 /** The tabs pattern of the WAI-ARIA Authoring Practices: one stop for Tab, and arrow keys select. */
 export class Tabs {
-  node = h('div', 'view', {role: 'tablist', onkeydown: (/** @type {KeyboardEvent} */ e) => this.#move(e)});
+  node = h('div', 'view', {role: 'tablist', onkeydown: (/** @type {KeyboardEvent} */ e) => this.#move(e), onscroll: () => this.#markEdges()});
+  #sizes = new ResizeObserver(() => this.#markEdges());
   #selected;
   #given = USUAL;
   #tabs = USUAL.map(parse);
   #at = 0;
 
   /** @param {() => void} selected is called when the user selects a tab */
-  constructor(selected) { this.#selected = selected; }
+  constructor(selected) {
+    this.#selected = selected;
+    this.#sizes.observe(this.node);
+  }
 
   get current() { return this.#tabs[this.#at]; }
 
@@ -72,8 +76,7 @@ export class Tabs {
     else panel.setAttribute('aria-labelledby', `tab${this.#at}`);
     while (node.children.length > tabs.length) node.lastChild?.remove();
     tabs.forEach(({view, label, kinds}, i) => {
-      const button = /** @type {HTMLElement} */ (node.children[i] ?? node.appendChild(
-        h('button', '', {role: 'tab', id: `tab${i}`, onclick: () => this.#select(i)}, h('bdi', ''), ' ', h('span', 'count'))));
+      const button = /** @type {HTMLElement} */ (node.children[i] ?? this.#addButton(i));
       const selected = i === this.#at;
       button.setAttribute('part', selected ? 'tab selected' : 'tab');
       button.setAttribute('aria-controls', panel.id);
@@ -83,6 +86,23 @@ export class Tabs {
       say(button.children[0], label ?? text(`view-${view}`));
       say(button.children[1], counted ? unread(kinds) : '');
     });
+  }
+
+  /** @param {number} i */
+  #addButton(i) {
+    const button = h('button', '', {role: 'tab', id: `tab${i}`, onclick: () => this.#select(i)}, h('bdi', ''), ' ', h('span', 'count'));
+    this.#sizes.observe(button);
+
+    return this.node.appendChild(button);
+  }
+
+  /** A phone shows no scrollbar, so the styles mark each edge behind which there are more tabs. */
+  #markEdges() {
+    const {classList, scrollLeft, scrollWidth, clientWidth} = this.node;
+    const before = Math.abs(scrollLeft); // it is negative from right to left
+
+    classList.toggle('more-before', before > 1);
+    classList.toggle('more-after', scrollWidth - clientWidth - before > 1);
   }
 
   /** @param {number} i */
