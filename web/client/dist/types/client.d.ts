@@ -69,7 +69,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
     ready(): Promise<import('./types.js').Hello>;
     /**
      * Marks a notification and all older ones as read, on all of the user's devices. If the client is offline, it sends
-     * the change when it reconnects.
+     * the change when it reconnects, even after a reload.
      *
      * @param {number} upTo The ID of the newest notification to mark.
      */
@@ -85,7 +85,7 @@ export declare class Client<Message = any> extends Emitter<import('./types.js').
     seen(upTo?: unknown): void;
     /**
      * Marks one notification as read or unread, or moves it into or out of the archive. Set `read`, `archived` or both to
-     * `true` or `false`. If the client is offline, it sends the change when it reconnects.
+     * `true` or `false`. If the client is offline, it sends the change when it reconnects, even after a reload.
      *
      * @param {number} id The notification's ID.
      * @param {{read?: boolean, archived?: boolean}} as

@@ -83,6 +83,16 @@ export declare class Gateway {
      * @param {number} ms
      */
     reach(ms: number): Promise<boolean>;
+    /**
+     * Rejects if the work has not ended within ms.
+     *
+     * @template T
+     * @param {number} ms
+     * @param {AbortSignal|undefined} signal
+     * @param {(signal: AbortSignal) => Promise<T>} work
+     * @returns {Promise<T>}
+     */
+    within<T>(ms: number, signal: AbortSignal | undefined, work: (signal: AbortSignal) => Promise<T>): Promise<T>;
 }
 /**
  * @param {Response} res

@@ -1,5 +1,6 @@
 import { Acks } from './acks.js';
 import { Counts } from './counts.js';
+import { Marks } from './marks.js';
 import { Revisions } from './revisions.js';
 /**
  * One tab's position in the user's notifications. It turns frames into the client's events, whichever
@@ -14,31 +15,14 @@ export declare class Stream {
     readUpTo: number;
     revisions: Revisions;
     acks: Acks;
+    marks: Marks;
     counter: Counts;
     /** @param {import('./tab.js').Tab} tab */
     constructor(tab: import('./tab.js').Tab);
     /** The highest id that this tab has heard of. */
     get highestId(): number;
-    /** @param {number} upTo */
-    read(upTo: number): void;
     /** @param {number} [upTo] default: everything */
     seen(upTo?: number): void;
-    /**
-     * @param {number} id
-     * @param {{read?: boolean, archived?: boolean}} as
-     */
-    mark(id: number, as: {
-        read?: boolean;
-        archived?: boolean;
-    }): void;
-    /**
-     * Sends the acks and marks that the last connection may have lost.
-     *
-     * @param {import('./types.js').Hello} hello
-     */
-    resend(hello: import('./types.js').Hello): void;
-    /** The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page. */
-    postMarks(): void;
     /** Drops what must not be sent or shown in the next user's name. */
     clear(): void;
     /**

@@ -663,7 +663,7 @@ export type Options = {
      * that it received. The position keeps it from missing or repeating notifications after a reload or a browser
      * restart. The default is the browser's storage, and `false` saves nothing. You can also pass any object that has
      * `getItem`, `setItem` and optionally `removeItem`, including an asynchronous one such as React Native's
-     * AsyncStorage.
+     * AsyncStorage. A synchronous storage also keeps the user's marks until the gateway has confirmed them.
      */
     store?: boolean | Storage;
     /**
@@ -1027,7 +1027,7 @@ export type Shows = (labels: Labels) => boolean | undefined;
  *   that it received. The position keeps it from missing or repeating notifications after a reload or a browser
  *   restart. The default is the browser's storage, and `false` saves nothing. You can also pass any object that has
  *   `getItem`, `setItem` and optionally `removeItem`, including an asynchronous one such as React Native's
- *   AsyncStorage.
+ *   AsyncStorage. A synchronous storage also keeps the user's marks until the gateway has confirmed them.
  * @property {boolean} [share] Whether all of the browser's tabs share one connection. The default is `true`.
  * @property {AppState} [appState] In React Native, pass `AppState` so that the client knows whether your app is in the
  *   foreground. In a browser, the client uses the page's visibility instead. If it has neither, it tells Herald that

@@ -45,7 +45,7 @@ export type Snapshot<Message = any> = {
      */
     more: boolean;
     /**
-     * the last page could not be fetched
+     * the last page could not be fetched; the list tries again by itself
      */
     failed: boolean;
     /**
@@ -108,7 +108,7 @@ export type Selection = {
  * @property {boolean} loading a page is on its way
  * @property {boolean} loaded the first page has arrived
  * @property {boolean} more there are older ones: `older()` fetches them
- * @property {boolean} failed the last page could not be fetched
+ * @property {boolean} failed the last page could not be fetched; the list tries again by itself
  * @property {boolean} offline the connection was lost, or has not succeeded yet; the client goes on trying
  * @property {import('herald-client').StateChange} connection
  */

@@ -88,8 +88,9 @@ export declare class Store {
      * @param {() => void} changed is called after each change
      * @param {string} [workspace] edits the preferences for this workspace
      * @param {() => void} [lost] is called when a change could not be saved, also after `close`
+     * @param {() => void} [found] is called when those changes have gone through after all
      */
-    constructor(herald: import('herald-client').Herald, changed: () => void, workspace?: string, lost?: () => void);
+    constructor(herald: import('herald-client').Herald, changed: () => void, workspace?: string, lost?: () => void, found?: () => void);
     /** Stops following the client. Changes that were already made are still saved, unless the user changes. */
     close(): void;
     /**
