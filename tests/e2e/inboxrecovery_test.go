@@ -64,6 +64,8 @@ func TestIntegrationInboxRecoversFromOutages(t *testing.T) {
 	p.run(`{
 		const real = fetch;
 		window.fetch = async (url, init) => {
+			if (!init?.body?.includes("archived")) return real(url, init);
+
 			window.fetch = real;
 			window.deliver = () => real(url, {...init, signal: undefined});
 			throw new DOMException("", "TimeoutError");
