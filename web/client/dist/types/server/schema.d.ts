@@ -677,6 +677,34 @@ export interface Sending {
     channels: Record<string, SendingQueue>;
     /** The sources with the most recipients in the last 24 hours, and in the last ten minutes. */
     recent: RecentFlow[];
+    /** Up to ten sums of several sources that have a spike or queued messages, spikes first. */
+    wide?: WideFlow[];
+}
+/**
+ * The sum of several sources: one kind in all workspaces, or all kinds in one workspace.
+ * It leaves out what you have discarded.
+ */
+export interface WideFlow {
+    /** The workspace. It is `null` with `allWorkspaces`, and for notifications without one. */
+    workspace: string | null;
+    /** The kind. It is `null` with `allKinds`, and for notifications without one. */
+    kind: string | null;
+    /** Whether this is the sum of one kind in all workspaces. */
+    allWorkspaces?: boolean;
+    /** Whether this is the sum of all kinds in one workspace. */
+    allKinds?: boolean;
+    /** The number of recipients in the last 24 hours. */
+    count: number;
+    /** The volume over time, oldest period first. */
+    course: FlowSpan[];
+    /** The period that stands out most. */
+    burst: FlowSpan;
+    /** Whether that period is a spike that doesn't come mostly from one source. */
+    surge?: boolean;
+    /** The number of queued messages on each channel. */
+    waiting: Record<string, number>;
+    /** When the oldest queued message was sent to Herald, in Unix milliseconds. */
+    since?: number;
 }
 /**
  * An estimate of how much email and how many push notifications one source has requested recently,
@@ -717,7 +745,9 @@ export interface SendingQueue {
     waiting: number;
     /** How long the oldest message has been due, in milliseconds. */
     oldestAgeMs: number;
-    /** The ten sources with the most waiting messages, largest first. */
+    /** How many of the waiting messages you have discarded, at least. They won't go out. */
+    discarded?: number;
+    /** The ten sources with the most waiting messages, largest first. Discarded ones come last. */
     flows: Flow[];
 }
 /** The part of a queue that comes from one source, which is a workspace and a kind. */
@@ -773,6 +803,8 @@ export interface Failure {
     userId: string;
     /** The notification's ID. */
     notification: number;
+    /** The IDs of a digest's notifications, newest first. Resending `notification` resends them all. */
+    notifications?: number[];
     /** One of `email`, `webpush`, `mobile` and `webhook`, or a custom channel's name. */
     channel: string;
     /** When the message failed, in Unix milliseconds. */
