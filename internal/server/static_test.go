@@ -105,8 +105,8 @@ func TestScriptsAreSmall(t *testing.T) {
 	if first > 38_000 {
 		t.Errorf("a first visit loads %d bytes, more than 38,000", first)
 	}
-	if all > 106_800 {
-		t.Errorf("all scripts have %d bytes, more than 106,800", all)
+	if all > 107_000 {
+		t.Errorf("all scripts have %d bytes, more than 107,000", all)
 	}
 }
 

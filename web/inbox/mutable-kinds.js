@@ -137,9 +137,9 @@ export class MutableKinds {
       this.#entries = kinds ?? [];
       this.#fetched = true;
       this.#watchers.clear();
-    } catch {
+    } catch (error) {
       this.#entries ??= [];
-      retryLater(this.#herald, () => this.#outdate());
+      retryLater(this.#herald, () => this.#outdate(), error);
     }
   }
 

@@ -254,7 +254,7 @@ export class Panel {
     if (opened && !row.stacked) return;
 
     const selection = list.selection();
-    if (this.triageLoading) await this.#triageLoaded;
+    if (this.triageLoading && !await this.#awaitTriage()) return;
 
     if (this.#triage) this.#triage.mark(selection, row, as, opened);
     else list.mark(row.n.id, as);
@@ -271,11 +271,19 @@ export class Panel {
     this.node.focus({preventScroll: true}); // the button disappears
 
     const selection = list.selection();
-    if (this.triageLoading) await this.#triageLoaded;
+    if (this.triageLoading && !await this.#awaitTriage()) return;
 
     if (as === 'archived') this.#triage?.archiveRead(selection);
     else if (this.#triage) this.#triage.readAll(selection);
     else if (!selection.filtered) list.read(selection.upTo);
+  }
+
+  /** Resolves to false if another user has logged in meanwhile. */
+  async #awaitTriage() {
+    const userId = this.#herald?.userId;
+    await this.#triageLoaded;
+
+    return userId === this.#herald?.userId;
   }
 
   /** The observer reports only changes, but the end may still be in view after more rows are drawn. */

@@ -77,7 +77,12 @@ export class Presenter {
     const known = wordsIn(lang);
     const [own] = await Promise.all([loadOwnWords(host, lang, 'inbox', allWords, failed), loadWords(lang, failed)]);
     if (!wanted()) return;
-    if (failures.length) retryLater(host.herald, () => host.isConnected && wanted() && this.#loadTexts(lang, files, redraw), failures[0]);
+    const retry = () => {
+      if (!wanted()) return;
+      if (host.isConnected) this.#loadTexts(lang, files, redraw);
+      else this.#files = ''; // so followLanguage loads them when the element is back
+    };
+    if (failures.length) retryLater(host.herald, retry, failures[0]);
 
     ownWords.set(host, own);
     if (own || known !== wordsIn(lang)) redraw();

@@ -38,6 +38,7 @@ export class View {
 
   #root;
   #timer = /** @type {any} */ (0);
+  #missedLoads = /** @type {(() => unknown)[]} */ ([]); // while the element was not in the page
   #placing = new AbortController(); // while the panel is open
 
   /** @param {import('./inbox.js').HeraldInbox} host */
@@ -77,8 +78,8 @@ export class View {
     return all;
   }
 
-  /** @param {() => unknown} load has failed to load a script, and is called again if the element is still in the page */
-  retry(load) { retryLater(this.host.herald, () => this.host.isConnected && load()); }
+  /** @param {() => unknown} load has failed to load a script, and is called again once the element is in the page */
+  retry(load) { retryLater(this.host.herald, () => (this.host.isConnected ? load() : this.#missedLoads.push(load))); }
 
   /** Draws soon. */
   later = () => {
@@ -111,6 +112,7 @@ export class View {
     const snapshot = binding?.list.snapshot ?? {...nothing, loading: host.options.user !== null};
     const unread = (/** @type {string[]|undefined} */ kinds) => (workspace || kinds ? binding?.unread(kinds) ?? 0 : snapshot.unread);
     this.#timer = 0;
+    if (host.isConnected) for (const load of this.#missedLoads.splice(0)) load();
     if (binding && host.open) openViews.add(this);
     else openViews.delete(this);
 

@@ -2,6 +2,7 @@ import {now} from './clock.js';
 import {isTemporary} from './failure.js';
 
 const RECENT = 30_000; // ms; a slow page load
+const KEPT = 7 * 24 * 3600_000; // ms in the storage
 const CONFIRM_TIME = 10_000; // ms after which a mark that an open connection has not confirmed is posted
 
 /** @typedef {import('./outbox.js').Frame} Frame a `read`, `seen` or `state` frame */
@@ -34,11 +35,16 @@ export class Marks {
    * @param {number} upTo
    */
   advance(type, upTo) {
+    const {highestId, readUpTo, counter} = this.#tab.stream;
+
     for (const frame of this.#pending.values()) {
       if (type === 'read' && frame.id <= upTo && frame.read === false) this.#keep({...frame, read: true});
     }
 
-    this.#keep({type, upTo: Math.max(upTo, this.#pending.get(type)?.upTo ?? 0)});
+    // An ID is a time, so the kept position covers no later notification. Nothing confirms one that doesn't move.
+    const kept = Math.min(upTo, Math.max(highestId, Date.now()));
+    if (type === 'read' ? kept > readUpTo : counter.unseen) this.#keep({type, upTo: Math.max(kept, this.#pending.get(type)?.upTo ?? 0)});
+
     this.#tab.send({type, upTo});
   }
 
@@ -59,7 +65,7 @@ export class Marks {
    * @param {import('./types.js').Hello} hello
    */
   resend({read, unseen}) {
-    for (const frame of this.#stored) this.#pending.set(keyOf(frame), frame);
+    for (const [frame] of this.#stored) this.#pending.set(keyOf(frame), frame);
     this.#drop(({type, upTo}) => (type === 'read' && upTo <= read) || (type === 'seen' && !unseen));
 
     for (const frame of this.#ordered) {
@@ -71,11 +77,17 @@ export class Marks {
   /**
    * The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page.
    * Long after the last mark, the cookie may be another user's.
+   *
+   * @param {boolean} wasOnline
    */
-  leave() {
+  leave(wasOnline) {
     if (now() - this.#changedAt >= RECENT) return;
 
-    for (const frame of this.#ordered) this.#post(frame);
+    for (const frame of this.#ordered) {
+      // The page won't see the response. Only a reload may repeat the mark, or it could undo a choice on another device.
+      if (wasOnline) this.#store(frame, 2 * RECENT);
+      this.#post(frame);
+    }
   }
 
   /**
@@ -146,8 +158,22 @@ export class Marks {
   #keep(frame) {
     this.#pending.set(keyOf(frame), frame);
     this.#changedAt = now();
-    this.#note(JSON.stringify([...this.#stored.filter((other) => keyOf(other) !== keyOf(frame)), frame]));
+    this.#store(frame, KEPT);
     this.plan();
+  }
+
+  /**
+   * Adds a frame to what this or another tab has stored under its key.
+   *
+   * @param {Frame} frame
+   * @param {number} lifetime in ms
+   */
+  #store(frame, lifetime) {
+    const stored = this.#stored;
+    const same = stored.find(([other]) => keyOf(other) === keyOf(frame));
+    const merged = same?.[0].upTo > frame.upTo ? same?.[0] : {...same?.[0], ...frame};
+
+    this.#note(JSON.stringify([...stored.filter((other) => other !== same), [merged, Date.now() + lifetime]]));
   }
 
   /** @param {(frame: Frame) => boolean} isDone */
@@ -157,14 +183,15 @@ export class Marks {
     }
 
     const stored = this.#stored;
-    if (stored.some(isDone)) this.#note(JSON.stringify(stored.filter((frame) => !isDone(frame))));
+    const left = stored.filter(([frame]) => !isDone(frame));
+    if (left.length < stored.length) this.#note(JSON.stringify(left));
     if (!this.#pending.size) this.plan();
   }
 
-  /** @returns {Frame[]} */
+  /** @returns {[frame: Frame, expiresAt: number][]} */
   get #stored() {
     try {
-      return [...JSON.parse(this.#note() || '[]')];
+      return [...JSON.parse(this.#note() || '[]')].filter(([, expiresAt]) => expiresAt > Date.now());
     } catch {
       return [];
     }

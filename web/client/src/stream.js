@@ -52,8 +52,8 @@ export class Stream {
     upTo ??= newest;
 
     this.acks.look();
-    if (upTo >= newest) this.counter.set(this.counter.unread, 0); // otherwise the gateway's response has the count
     this.marks.advance('seen', upTo);
+    if (upTo >= newest) this.counter.set(this.counter.unread, 0); // otherwise the gateway's response has the count
   }
 
   /** Drops what must not be sent or shown in the next user's name. */

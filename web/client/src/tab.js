@@ -430,10 +430,11 @@ export class Tab {
 
   /** The page is left, closed or put to sleep, so another tab takes the connection. */
   #freeze() {
+    const wasOnline = this.status.state === 'open';
     if (this.tabGroup || this.status.state !== 'closed') this.phase = 'frozen';
     this.stream.acks.flush();
     this.#disconnect();
-    if (this.login.userId) this.stream.marks.leave();
+    if (this.login.userId) this.stream.marks.leave(wasOnline);
   }
 
   #thaw() {

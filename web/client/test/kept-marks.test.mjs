@@ -1,7 +1,7 @@
 // The client keeps a user's marks until the gateway has confirmed them, also across a reload.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
-import {advance, connected, controlPage, current, json, problem, settle, world} from './page.mjs';
+import {advance, connected, controlPage, current, happen, json, problem, settle, world} from './page.mjs';
 
 controlPage();
 
@@ -135,4 +135,58 @@ test('a request fails if the token function hangs', async () => {
   await stayConnected(MINUTE);
 
   assert.equal(outcome, 'failed');
+});
+
+test('a mark that the page has posted on its way out is not sent again on a later visit', async () => {
+  const store = storage();
+  const {client} = await connected({store});
+  world.answers.state = () => new Promise(() => {});
+  client.mark(7, {read: true});
+  await happen('pagehide');
+  client.close();
+  await advance(2 * MINUTE);
+
+  assert.deepEqual(await reload(client, store), []);
+});
+
+test('a mark that was made offline is kept for a week', async () => {
+  for (const [days, kept] of [[6, 1], [8, 0]]) {
+    const store = storage();
+    const client = await offline(store);
+    client.mark(7, {read: true});
+    client.close();
+    await advance(days * 24 * 60 * MINUTE);
+
+    assert.equal((await reload(client, store)).length, kept);
+  }
+});
+
+test('a kept read position covers no notification that arrives later', async () => {
+  const store = storage();
+  const client = await offline(store);
+  const clicked = Date.now();
+  client.read(Number.MAX_SAFE_INTEGER);
+
+  assert.deepEqual(await reload(client, store), [{type: 'read', upTo: clicked}]);
+});
+
+test('two tabs that mark one notification keep both marks', async () => {
+  const store = storage();
+  const [one, two] = [await offline(store), await offline(store)];
+  one.mark(7, {archived: true});
+  one.read(100);
+  two.mark(7, {read: true});
+  two.read(50);
+  one.close();
+
+  assert.deepEqual(await reload(two, store), [{type: 'read', upTo: 100}, {type: 'state', id: 7, archived: true, read: true}]);
+});
+
+test('a position that changes nothing is not repeated, because that would undo a mark as unread', async () => {
+  const {client} = await connected({}, {read: 100, unread: 0, unseen: 0});
+  client.readAll();
+  client.seen();
+  await stayConnected(MINUTE);
+
+  assert.deepEqual(posted(), []);
 });

@@ -120,13 +120,14 @@ export class MuteList {
     const request = {unmuted: /** @type {Set<string>} */ (new Set())};
     this.#request = request;
 
-    const page = await this.#herald.mutes({after, limit: PAGE}).catch(() => undefined);
+    let failure;
+    const page = await this.#herald.mutes({after, limit: PAGE}).catch((error) => void (failure = error));
     if (request !== this.#request) return;
 
     this.#request = undefined;
     this.#failed = !page;
     this.#next = page ? page.next ?? undefined : after;
-    if (!page) retryLater(this.#herald, () => this.#failed && !this.#request && this.#load(this.#next));
+    if (!page) retryLater(this.#herald, () => this.#failed && !this.#request && this.#load(this.#next), failure);
     if (page) this.#show(page.mutes.filter((mute) => !request.unmuted.has(keyOf(mute))), Boolean(after));
     this.#changed();
   }

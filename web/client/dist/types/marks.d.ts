@@ -31,8 +31,10 @@ export declare class Marks {
     /**
      * The click that leaves a page often marks a notification. Unlike the connection, these requests outlive the page.
      * Long after the last mark, the cookie may be another user's.
+     *
+     * @param {boolean} wasOnline
      */
-    leave(): void;
+    leave(wasOnline: boolean): void;
     /**
      * Takes a `state` frame, and returns it with the newer marks, so that no list shows the old state in between.
      *
