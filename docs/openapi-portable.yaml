@@ -3490,7 +3490,8 @@ paths:
                   wide:
                     description: |
                       Up to ten sums of several sources that have a spike or queued messages, spikes
-                      first. They show a flood that is spread over many workspaces or kinds.
+                      first. They show a flood that is spread over many workspaces or kinds. While
+                      sending is paused, the largest other sums are listed too.
                     type: array
                     maxItems: 10
                     items: {$ref: '#/components/schemas/WideFlow'}

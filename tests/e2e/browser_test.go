@@ -258,7 +258,12 @@ func TestIntegrationLogOutInABrowser(t *testing.T) {
 	page.awaitState("alice", "open")
 	page.awaitItem("alice", "one")
 
-	second.await("word of the login", `!location.search.includes("out0")`)
+	for _, p := range []*tab{second, third} {
+		p.await("word of the login", `!location.search.includes("out0")`)
+	}
+
+	second.run(`(function ask() { navigator.locks.query().then(({held}) => { window.released = !held.some((l) => l.name.startsWith("demo-choice")); if (!released) ask(); }); })()`)
+	second.await("that no tab keeps the logout", `window.released === true`)
 	second.reloadDemo()
 	second.awaitState("alice", "open")
 }

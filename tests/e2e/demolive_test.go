@@ -40,7 +40,7 @@ func TestIntegrationStreamedAnswerOfTheDemo(t *testing.T) {
 	p.checkLayout("demo-answer", "light", 1200)
 
 	p.reloadDemo()
-	p.await("the same words", answerOf("alice")+` === `+beginning)
+	p.await("the same words", answerOf("alice")+` === `+beginning+` && `+answerOf("bob")+` === `+beginning)
 	p.await("a writer that continues", textOf("requests")+`.includes("word-9")`)
 
 	p.run(`document.getElementById("cut").click()`)

@@ -303,6 +303,15 @@ func TestIntegrationDashboardEndsAFloodOfManyWorkspaces(t *testing.T) {
 	p.press("proceed")
 	p.awaitShown("remainder-in-all", "up to 1 queued message will go out")
 
+	// A flood that is too small for a spike, and is not due yet.
+	for i := range 14 {
+		g.PublishBody(fmt.Sprintf(`{"userId":"ana","workspace":"later%d","kind":"due","message":"Flood","fallback":{"after":"1h","via":["email"]}}`, i))
+	}
+
+	p.awaitShown("remainder-in-all", "About 14 more are not due yet")
+	p.press("cancel")
+	p.await("the sum's row", `Boolean(`+flowRow("all workspaces, kind “due”")+`)`)
+
 	failures := startBrowser(t, g).openFocused(g.AdminURL + "/failures")
 	failures.submit("key", gatewaytest.Key)
 	failures.awaitShown("verdict", "Email has 701 waiting messages, and sending is paused.")

@@ -148,7 +148,7 @@ function update(table, ...parts) {
  * @param {List} list
  */
 function sendingOf({ channels = [], sendingPaused, restored, wentBack, notDue, surging, problem }) {
-  const channelPaused = channels.some((c) => c.paused);
+  const channelPaused = channels.some((c) => c.paused || (c.name === 'webhook' && c.failing && c.waiting));
   if (problem) return { paused: sendingPaused, restored, wentBack, channelPaused, problem };
 
   const queues = channels.flatMap(({ name, queue }) => (queue ? [[name, queue]] : []));

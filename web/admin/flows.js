@@ -58,7 +58,7 @@ export function flowsOf(queues, recent = []) {
 export const isWide = (flow) => Boolean(flow.allWorkspaces || flow.allKinds);
 
 /**
- * withWide puts the sums of several flows first. A sum gets a row if it is a spike, or has queued messages that the other
+ * withWide puts the sums of several flows first. A sum gets a row if it is a spike, or has messages that the other
  * rows lack.
  * @param {Flow[]} flows @param {Wide[]} sums @returns {Flow[]}
  */
@@ -74,7 +74,10 @@ export function withWide(flows, sums) {
   /** @param {Flow} sum */
   function isNeeded(sum) {
     const parts = flows.filter((flow) => !flow.digest && !flow.discarded && (sum.allKinds ? flow.workspace === sum.workspace : flow.kind === sum.kind));
-    return sum.recent?.surge || sum.total > parts.reduce((listed, flow) => listed + flow.total, 0);
+    const queued = parts.reduce((listed, flow) => listed + flow.total, 0);
+    const published = parts.reduce((listed, flow) => listed + (flow.recent?.count ?? 0), 0);
+
+    return sum.recent?.surge || sum.total > queued || (sum.recent?.count ?? 0) > published;
   }
 
   return [...wide.filter(isNeeded), ...flows];

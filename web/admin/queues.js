@@ -17,6 +17,7 @@ import { discard, offerResume, pause, resume, showInDialog } from './sending.js'
  */
 
 const oldAgeMs = 5 * 60_000; // as in the alert HeraldQueueOld
+const listedSources = 10; // at least, if the gateway has more
 
 /** @type {Sending | undefined} from /channels.json */
 let withoutFlows;
@@ -54,6 +55,7 @@ function notDueText(count) {
 function unlistedNote() {
   const listed = queues.filter((queue) => queue.flows?.length);
   const rest = listed.reduce((sum, { waiting, flows = [] }) => sum + flows.reduce((left, flow) => left - flow.waiting, waiting), 0);
+  if (rest <= 0 && recent.length >= listedSources) return `Only the largest sources have their own row.${paused ? '' : ' Pause sending to see the sums of the others too.'} `;
   if (rest <= 0) return '';
 
   return `Only each queue’s ten largest sources have their own row. Smaller or discarded sources, retries and resends have ${plural(rest, 'more queued message')}. `;
@@ -115,7 +117,7 @@ function show({ paused: isPaused = paused, notDue, channels, recent: counted = [
 
   const flows = withWide(flowsOf(queues, recent), wide);
   showFlows(queues, flows, (flow) => act(() => discardAndOfferResume(flow)));
-  showInDialog(flows, queues);
+  showInDialog(flows, queues, notDue);
   $('queues-note').textContent = note(problem);
   report('queues', problems());
 }

@@ -15,14 +15,16 @@ const namedFlows = 5; // in the question whether to resume
 let flows = [];
 /** @type {import('./flows.js').Queue[]} as last read */
 let queues = [];
+let notDue = 0; // as last read
 /** @type {(() => void) | undefined} updates the open dialog */
 let redraw;
 
 /**
  * showInDialog keeps the open dialog current, because the flood may go on, and another operator may act.
- * @param {Flow[]} latestFlows @param {typeof queues} latestQueues
+ * @param {Flow[]} latestFlows @param {typeof queues} latestQueues @param {number} [latestNotDue]
  */
-export function showInDialog(latestFlows, latestQueues) {
+export function showInDialog(latestFlows, latestQueues, latestNotDue = notDue) {
+  notDue = latestNotDue;
   flows = latestFlows;
   queues = latestQueues;
   redraw?.();
@@ -144,7 +146,7 @@ export async function discard(flow) {
 
   // A discarded source may leave the list, so the next dialog describes it from this copy.
   const { since = 0 } = span();
-  if (flow.recent) flow.recent.discards = [...(flow.recent.discards ?? []), { from: since, to: response.before - 1 }];
+  if (flow.recent) flow.recent.discards = [...(flow.recent.discards ?? []), { from: since, to: response.before - 1, count: 0 }];
 
   progress('ok', `${discarded(flow)} Those messages will not be sent.`);
   return true;
@@ -175,9 +177,13 @@ export async function offerResume(flow, isPaused) {
     const list = element('ul', { tabIndex: 0 }, ...named.map((other) => element('li', {}, flowName(other), `: ${counts(other)}`)));
 
     const all = remainderOfQueues(queues, flows.filter((other) => !isWide(other)));
-    fill(inAll, element('b', {}, all.total ? `In all, up to ${plural(all.total, 'queued message')} will go out (${counts(all)}).` : 'No other queued message will go out.'));
+    fill(inAll, element('b', {}, all.total ? `In all, up to ${plural(all.total, 'queued message')} will go out (${counts(all)}).` : 'No other queued message will go out.'),
+      flows.some(({ digest }) => digest) ? ' That number falls while Herald removes the digests that have only discarded items, so wait until it stays the same.' : '',
+      notDue ? ` About ${notDue.toLocaleString()} more ${notDue === 1 ? 'is' : 'are'} not due yet, and will go out later unless you have discarded them.` : '');
 
+    // A sum leaves the list once it has fewer than two sources, so what is left of it appears among the other sources.
     const own = remainder(current(flow));
+    left.hidden = isWide(flow) && !flows.some(({ id }) => id === flow.id);
     fill(left, ...(own.total ? [flowName(flow), element('br')] : []), ...remainderText(flow, own));
     if (list.textContent !== largest.lastChild?.textContent) { // otherwise the list would lose the focus at each poll
       fill(largest, ...(named.length ? [paragraph('The largest other sources that will then go out:'), list] : []));

@@ -68,8 +68,13 @@ export default class Board {
     const allow = this.#denials.has(id);
     await this.#denials.set(id, !allow); // first, because a pane that is denied asks for a new grant
 
-    if (allow) await postAndShow('live/access', grant(id), 'With a new grant, the page catches up.');
-    else await postAndShow('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
+    try {
+      if (allow) await postAndShow('live/access', grant(id), 'With a new grant, the page catches up.');
+      else await postAndShow('live/access', {about: ABOUT, deny: [id]}, `No later update reaches ${id}, on any node.`);
+    } catch (error) {
+      await this.#denials.set(id, allow);
+      throw error;
+    }
   }
 
   close() {

@@ -117,7 +117,7 @@ func (d SendingDeps) spikes(all sourcestats.Counts, now int64) map[sendcontrol.S
 		}
 	}
 
-	for _, v := range (wideViews{}).largest(d.undiscarded(all, now), now) {
+	for _, v := range (wideViews{}).largest(d.undiscarded(all, now), now, false) {
 		spikes[v.selector] = v.Burst
 	}
 

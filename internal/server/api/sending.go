@@ -168,7 +168,7 @@ func (d SendingDeps) show(r module.Request) (any, error) {
 	}
 
 	response := map[string]any{"paused": state.Paused, "notDue": notDue, "channels": channels, "recent": d.recent(all, now)}
-	response["wide"] = wide.largest(d.undiscarded(all, now), now)
+	response["wide"] = wide.largest(d.undiscarded(all, now), now, state.Paused)
 
 	if state.Paused {
 		response["detail"] = PauseDetail(state)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"herald/internal/delivery/sendcontrol"
 	"herald/internal/delivery/sourcestats"
@@ -65,9 +66,10 @@ func (all wideViews) addQueued(source sourcestats.Source, channel string, queued
 	}
 }
 
-// largest adds the sources' histories, and returns the sums of several sources that have a spike or queued messages.
-// Spikes come first, and then the longest queues.
-func (all wideViews) largest(histories sourcestats.Counts, now int64) []*wideView {
+// largest adds the sources' histories, and returns the sums of several sources that have a spike or queued messages. With
+// evenIfCalm it returns the others too, because their messages may not be due yet. Spikes come first, then the longest
+// queues, and then the most recipients in the last hour.
+func (all wideViews) largest(histories sourcestats.Counts, now int64, evenIfCalm bool) []*wideView {
 	for source, history := range histories {
 		for _, view := range all.of(source) {
 			view.History = view.History.Plus(history)
@@ -79,10 +81,16 @@ func (all wideViews) largest(histories sourcestats.Counts, now int64) []*wideVie
 	}
 
 	views := slices.AppendSeq([]*wideView{}, maps.Values(all))
-	views = slices.DeleteFunc(views, func(v *wideView) bool { return len(v.sources) < 2 || (!v.Spike && v.queued == 0) })
+	views = slices.DeleteFunc(views, func(v *wideView) bool { return len(v.sources) < 2 || (!v.Spike && v.queued == 0 && !evenIfCalm) })
+	hourAgo := now - time.Hour.Milliseconds()
 
 	slices.SortFunc(views, func(a, b *wideView) int {
-		return cmp.Or(cmp.Compare(b.spikeCount(), a.spikeCount()), cmp.Compare(b.queued, a.queued), cmp.Compare(a.selector.Describe(), b.selector.Describe()))
+		return cmp.Or(
+			cmp.Compare(b.spikeCount(), a.spikeCount()),
+			cmp.Compare(b.queued, a.queued),
+			cmp.Compare(b.History.Since(hourAgo), a.History.Since(hourAgo)),
+			cmp.Compare(a.selector.Describe(), b.selector.Describe()),
+		)
 	})
 
 	return views[:min(len(views), shownSources)]
