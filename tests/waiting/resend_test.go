@@ -124,6 +124,9 @@ func TestAFailedDigestIsOneFailureAndIsResentAsOneEmail(t *testing.T) {
 			if oldest := d.emailStep(ids[0]); oldest.State != "sent" || !strings.Contains(oldest.Detail, "resend") {
 				t.Errorf("the timeline says %+v", oldest)
 			}
+			if page := d.Operate("GET", "/explain.json?user=ana", ""); strings.Count(string(page.Body), "was resent via") != 1 {
+				t.Error("the user's page lacks one line for the resend")
+			}
 		})
 	}
 }

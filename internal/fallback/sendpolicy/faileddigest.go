@@ -25,6 +25,13 @@ func FailedDigestLine(e history.Event) history.Event {
 	return history.Event{At: e.At, What: FailedDigest, UserID: e.UserID, ID: e.ID, Ref: e.Ref, Why: strings.Join(ids, " ")}
 }
 
+// InFailedDigest reports whether some lines of a journal have a failed digest with a notification.
+func InFailedDigest(journal []history.Event, channel string, id notify.ID) bool {
+	return slices.ContainsFunc(journal, func(e history.Event) bool {
+		return e.What == FailedDigest && e.Ref == channel && strings.Contains(e.Why, strconv.FormatInt(int64(id), 10))
+	})
+}
+
 // FailedDigests returns the notifications of a user's failed digests on a channel. Each maps to the ID under which its
 // last failed digest is listed. It leaves out the notifications that a resend has delivered since.
 func FailedDigests(journal []history.Event, channel string) map[notify.ID]notify.ID {

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"time"
 
+	"herald/internal/fallback/sendpolicy"
 	"herald/internal/inbox/history"
 )
 
 // repairs lists the occasions on which someone turned the user's email back on or resent a notification, newest first.
 func (f *facts) repairs() (list []Past) {
-	for _, e := range f.journal {
+	for i, e := range f.journal {
 		if e.What != history.Repaired || len(list) == listed {
 			continue
 		}
@@ -19,11 +20,21 @@ func (f *facts) repairs() (list []Past) {
 		if e.Why == history.Resent {
 			text = fmt.Sprintf("The notification %d was resent via %s", e.ID, e.Ref)
 		}
+		if e.Why == history.Resent && sendpolicy.InFailedDigest(f.journal[i:], e.Ref, e.ID) {
+			text = "A digest was resent via " + e.Ref
+		}
 		if e.Kind != "" {
 			text += " by " + e.Kind
 		}
 
-		list = append(list, Past{At: e.At.UTC(), Text: text + "."})
+		// The journal has a line for each notification of a digest.
+		entry := Past{At: e.At.UTC(), Text: text + "."}
+		last := len(list) - 1
+		isRepeat := e.Why == history.Resent && last >= 0 && list[last].Text == entry.Text && list[last].At.Sub(entry.At) < 2*time.Second
+
+		if !isRepeat {
+			list = append(list, entry)
+		}
 	}
 
 	return list
