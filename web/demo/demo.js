@@ -458,7 +458,7 @@ function offerWorkspaces(user) {
 
 // What the backend does for each of them. Each has a button and a file of its name.
 const livePages = {
-  board: 'The backend allows two users to watch the board. Each page then gets its updates and its viewers.',
+  board: 'The backend says who may watch the board. Each page then gets its updates and its viewers.',
   answer: 'The backend appends each word, and ends with the whole text. Only the first append is listed. This page plays the backend, and resumes after a reload.',
   price: 'The demo makes one name public. Your gateway lists its own in HERALD_LIVE_PUBLIC. Place a bid to see the request.',
 };

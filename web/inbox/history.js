@@ -29,6 +29,7 @@ export class History {
   #queued = 0; // steps that wait to be undone, and so still need #outdated
   #notice = /** @type {Notice} */ ({});
   #announced = this.#notice;
+  #wipes = 0; // a step from before the last one may be another user's
 
   /**
    * @param {(acted?: boolean) => void} changed draws the inbox at once; `acted`: the user has just changed rows
@@ -42,6 +43,7 @@ export class History {
   /** @param {Step} step */
   async add(step) {
     const before = this.#notice;
+    const wipes = this.#wipes;
     const notice = {step, saving: true};
     this.#steps = [...this.#steps.slice(1 - MOST), step];
     this.#notice = notice;
@@ -49,6 +51,7 @@ export class History {
 
     const stored = await step.outcome;
     notice.saving = false;
+    if (wipes !== this.#wipes) return;
 
     if (!step.count()) {
       this.#steps = this.#steps.filter((other) => other !== step);
@@ -88,7 +91,9 @@ export class History {
   /** @param {number} id of a notification that was recalled or edited */
   outdate(id) { if (this.#steps.length || this.#queued) this.#outdated.add(id); }
 
-  clear() {
+  /** @param {boolean} [wipe] also tell nothing of the steps that are still on their way */
+  clear(wipe) {
+    if (wipe) this.#wipes++;
     this.#steps = [];
     this.#outdated = new Set();
     this.#notice = {};
@@ -135,6 +140,7 @@ export class History {
    * @param {Notice} notice shown meanwhile
    */
   async #restore(step, notice) {
+    const wipes = this.#wipes;
     await step.outcome;
 
     const outcome = step.undo(this.#outdated);
@@ -144,6 +150,7 @@ export class History {
 
     const stored = await outcome;
     notice.saving = false;
+    if (wipes !== this.#wipes) return;
 
     const name = {muted: 'unmuted', unmuted: 'muted'}[step.name] ?? 'undone';
     if (stored) {

@@ -86,7 +86,7 @@ export class Panel {
   clear() {
     this.search?.clear();
     this.feed.clear();
-    this.#triage?.clear();
+    this.#triage?.clear(true);
   }
 
   /** Shows the current tab and workspace, from the top. */

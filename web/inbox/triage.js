@@ -110,9 +110,13 @@ export class Triage {
   /** The list now shows another tab or search, from the top. */
   restart() { this.#order.restart(); }
 
-  /** Forgets the steps, because the user has left the list, or it now shows something else. */
-  clear() {
-    this.#history.clear();
+  /**
+   * Forgets the steps, because the user has left the list, or it now shows something else.
+   *
+   * @param {boolean} [wipe] it now shows another user or workspace
+   */
+  clear(wipe) {
+    this.#history.clear(wipe);
     this.#order.leave();
     this.#tags.close();
     this.#tags = new WorkspaceTags();

@@ -270,3 +270,13 @@ test('a change of the preferences no longer counts as failed once it has gone th
   current().frame({type: 'preferences', muted: ['build']});
   assert.equal(store.snapshot.failed, '');
 });
+
+test('the next user sees nothing of a step that fails after a logout', async () => {
+  const {list, history, notice} = await triage(3);
+  history.add(readAll(list.selection()));
+  history.clear(true);
+  await settle();
+
+  assert.deepEqual(notice(), []);
+  assert.ok(!history.undo());
+});
