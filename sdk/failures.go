@@ -24,7 +24,7 @@ type Failure struct {
 	// The notification's ID.
 	Notification int64 `json:"notification"`
 
-	// The IDs of a digest's notifications, newest first. Resending Notification resends them all. It
+	// A digest's notification IDs, newest first. Resending Notification resends them all. It
 	// is nil for any other message.
 	Notifications []int64 `json:"notifications,omitempty"`
 

@@ -1098,7 +1098,7 @@ class Failure(_Failure, total=False):
     """
 
     notifications: list[int]
-    """The IDs of a digest's notifications, newest first. Resending `notification` resends them all."""
+    """A digest's notification IDs, newest first. Resending `notification` resends them all."""
 
 
 class FailurePage(TypedDict):

@@ -803,7 +803,7 @@ export interface Failure {
     userId: string;
     /** The notification's ID. */
     notification: number;
-    /** The IDs of a digest's notifications, newest first. Resending `notification` resends them all. */
+    /** A digest's notification IDs, newest first. Resending `notification` resends them all. */
     notifications?: number[];
     /** One of `email`, `webpush`, `mobile` and `webhook`, or a custom channel's name. */
     channel: string;
