@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -57,33 +57,21 @@ func command(t *testing.T, env []string, code int, want string, args ...string) 
 }
 
 // child returns the pid of a gateway's server.
-func child(t *testing.T, g *gatewaytest.Gateway) (pid int) {
+func child(t *testing.T, g *gatewaytest.Gateway) int {
 	t.Helper()
-	await.True(t, "the gateway has a child", func() bool {
-		processes, _ := filepath.Glob("/proc/[0-9]*")
-		for _, path := range processes {
-			pid, _ = strconv.Atoi(filepath.Base(path))
-			if state, parent := status(pid); parent == g.PID() && state != "Z" {
-				return true
-			}
-		}
-		return false
-	})
-	return pid
-}
 
-// status returns the state "Z" for a process that has ended.
-func status(pid int) (state string, parent int) {
-	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if _, err := fmt.Sscan(string(stat[bytes.LastIndexByte(stat, ')')+1:]), &state, &parent); err != nil {
-		return "Z", 0
-	}
-	return state, parent
+	var children []int
+	await.True(t, "the gateway has a child", func() bool {
+		children = proctest.Children(g.PID())
+		return len(children) > 0
+	})
+
+	return children[0]
 }
 
 func awaitEnd(t *testing.T, pid int) {
 	t.Helper()
-	await.True(t, "the child has ended", func() bool { state, _ := status(pid); return state == "Z" })
+	await.True(t, "the child has ended", func() bool { return proctest.HasEnded(pid) })
 }
 
 func TestCommandsWorkWithAndWithoutAGateway(t *testing.T) {
@@ -125,8 +113,8 @@ func TestCommandsWorkWithAndWithoutAGateway(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	_, stopping, _ := strings.Cut(g.Log(), `"msg":"draining"`)
-	if state, _ := status(server); state != "Z" || !strings.Contains(stopping, "Redis says") || strings.Contains(stopping, "cannot announce") {
-		t.Errorf("the child (%s) was not stopped last:\n%s", state, g.Log())
+	if !proctest.HasEnded(server) || !strings.Contains(stopping, "Redis says") || strings.Contains(stopping, "cannot announce") {
+		t.Errorf("the child was not stopped last:\n%s", g.Log())
 	}
 	commands()
 	other := filepath.Join(t.TempDir(), "new")

@@ -14,6 +14,7 @@ import (
 
 	"herald/internal/testing/await"
 	"herald/internal/testing/gatewaytest"
+	"herald/internal/testing/proctest"
 	"herald/internal/testing/redistest"
 )
 
@@ -101,7 +102,7 @@ func descendants(root int) []int {
 
 	for _, path := range processes {
 		pid, _ := strconv.Atoi(filepath.Base(path))
-		if state, parent := status(pid); state != "Z" {
+		if state, parent := proctest.Status(pid); state != "Z" {
 			children[parent] = append(children[parent], pid)
 		}
 	}

@@ -332,7 +332,16 @@ func (g *Gateway) finish() {
 			g.t.Errorf("the gateway ended by itself (%v):\n%s", g.cmd.ProcessState, g.Log())
 		}
 	default:
+		children := proctest.Children(g.PID())
 		g.Kill()
+
+		// A data directory's Redis would go on writing while the test removes that directory.
+		for _, pid := range children {
+			_ = syscall.Kill(-pid, syscall.SIGKILL) // its group has the process that rewrites its log
+			_ = syscall.Kill(pid, syscall.SIGKILL)  // either may have ended already
+
+			await.True(g.t, "the end of the gateway's Redis", func() bool { return proctest.HasEnded(pid) })
+		}
 	}
 	g.http.CloseIdleConnections()
 	for _, fault := range g.faults.all() {
