@@ -62,8 +62,8 @@ func TestBounceAndResendReachEveryShownEvent(t *testing.T) {
 	s.resendNewest("group")
 	s.resendNewest("digest")
 	s.awaitStates("group", "email", "sent sent")
-	s.awaitStates("digest", "email", "failed/rejected sent sent")
-	s.mailedNow("digest: a b", "group: a b")
+	s.awaitStates("digest", "email", "sent sent sent") // a failed digest is resent as a whole
+	s.mailedNow("digest: a b single", "group: a b")
 }
 
 func TestResentGroupIsNoLongerMissed(t *testing.T) {

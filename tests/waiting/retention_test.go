@@ -12,7 +12,8 @@ import (
 	"herald/tests/model/site"
 )
 
-// expectGivenUp fails unless the failures page lists exactly these of ana's notifications for a channel.
+// expectGivenUp fails unless the failures page lists exactly these of ana's notifications for a channel, alone or
+// in a digest.
 func (d deployment) expectGivenUp(channel string, want ...string) {
 	d.t.Helper()
 
@@ -21,8 +22,9 @@ func (d deployment) expectGivenUp(channel string, want ...string) {
 	await.True(d.t, "the failures on "+channel, func() bool {
 		var page struct {
 			Failures []struct {
-				Notification json.Number
-				Reason       string
+				Notification  json.Number
+				Notifications []json.Number
+				Reason        string
 			}
 		}
 		d.call("GET", "/failures?channel="+channel, "").Decode(d.t, &page)
@@ -30,7 +32,13 @@ func (d deployment) expectGivenUp(channel string, want ...string) {
 		got = nil
 
 		for _, f := range page.Failures {
-			got = append(got, f.Notification.String()+strings.TrimPrefix(f.Reason, "given_up"))
+			if f.Notifications == nil {
+				f.Notifications = []json.Number{f.Notification}
+			}
+
+			for _, id := range f.Notifications {
+				got = append(got, id.String()+strings.TrimPrefix(f.Reason, "given_up"))
+			}
 		}
 
 		return len(got) >= len(want)
