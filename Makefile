@@ -55,7 +55,7 @@ race: deps ## all tests of whole gateways with the race detector; `.ci/run race`
 installing: deps ## build a release and the image's files, and install each product as docs/install.md says
 	scripts/suite.sh installing
 
-long: deps ## build and use the manual's site, a Next.js and a Vue app, and run each benchmark's load briefly
+long: deps ## build and use the manual's site, a Next.js and a Vue app, check the looks of pages, and run the longest loads
 	scripts/suite.sh long
 
 chaos: deps ## long faults while clients listen; SCENARIOS= selects from scripts/chaos.sh; REDIS_TOPOLOGY=cluster

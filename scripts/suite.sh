@@ -50,6 +50,8 @@ optimized='ImageRunsAlone'
 # These mostly keep other programs busy: the builders of the site and of two apps, and the benchmarks' loads.
 long='IntegrationSite|IntegrationProductionBuilds|NodesWritesCosts|PairAlternatesTheGateways|LoadsCountInstructions'
 long="$long|(Broadcast|Cost|Data|Flood|IntegrationComment)Loads?[A-Z].*|(Integration)?ShardsMeasures.*"
+# These take minutes each: pictures of every state of a page, and loads that must pass a limit.
+long="$long|IntegrationLooksOf.*|IntegrationPicturesOfThePages|IntegrationAutoTakes400Days.*|IntegrationASearchReaches.*"
 # The other packages take long to compile, and -short skips nearly all of their tests.
 quick="$packages ./internal/testing/rules"
 short='-test.short -test.skip=^TestIntegration'
